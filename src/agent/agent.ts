@@ -228,6 +228,7 @@ class Agent implements RunningAgent {
     const {queryTimeMs, scriptsFrom} = options
     const api = new HttpApi(backend, text => logger.log('error', 'agent.http', text), {
       ...{queryTimeMs, scriptsFrom, log: logger.log},
+      saved: () => this.#saved?.settled(),
     })
     this.#api = api
     api.limits = options.limits

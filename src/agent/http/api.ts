@@ -4,7 +4,7 @@ import {LocalServices} from '../services/local-services.js'
 import type {Source} from '../services/local-services.js'
 import {DEFAULT_LIMITS, DEFAULT_QUERY_TIME_MS} from '../settings/options.js'
 import type {QueryTime} from '../settings/options.js'
-import type {AgentBackend, HttpResponse, AgentRequest} from '../backend.js'
+import type {AgentBackend, HttpResponse, AgentRequest, Problem} from '../backend.js'
 import {HttpError, emptyResponse, textResponse} from './responses.js'
 import {Consistency} from './consistency.js'
 import type {Context} from './context.js'
@@ -36,10 +36,13 @@ export class HttpApi {
       queryTimeMs = DEFAULT_QUERY_TIME_MS,
       scriptsFrom = [],
       log = () => undefined,
+      saved = () => undefined,
     }: {
       readonly queryTimeMs?: QueryTime
       readonly scriptsFrom?: readonly Source[]
       readonly log?: AgentLog
+      /** Resolves when the services and checks are on disk. */
+      readonly saved?: () => Promise<Problem | undefined> | undefined
     } = {},
   ) {
     this.#logError = logError
@@ -62,7 +65,10 @@ export class HttpApi {
       lockDelays,
       sessionTimers,
       local,
-      synced: () => this.#sync.settled(SYNC_MS),
+      synced: async () => {
+        const [failure] = await Promise.all([saved(), this.#sync.settled(SYNC_MS)])
+        if (failure !== undefined) throw new HttpError(500, failure.problem)
+      },
       limits: () => this.limits,
     }
     if (backend.machine !== undefined)

@@ -89,7 +89,7 @@ export async function updateCheck(
 }
 
 async function reportTtl(
-  {local}: Context,
+  {local, synced}: Context,
   id: string,
   status: CheckStatus,
   output: string,
@@ -97,6 +97,7 @@ async function reportTtl(
   const problem = local.reportTtl(id, status, output)
   if (problem === 'unknown') throw unknownId('check', id)
   if (problem === 'no-ttl') throw new HttpError(500, `CheckID "${id}" does not have associated TTL`)
+  await synced()
   return emptyResponse()
 }
 

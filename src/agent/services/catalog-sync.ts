@@ -5,7 +5,8 @@ import type {AgentIdentity} from '../backend.js'
 import type {AgentLog} from '../logger.js'
 import type {CatalogCheck} from '../state/records.js'
 import {SERF_HEALTH} from '../server/member-reconciler.js'
-import type {ChangedItem, LocalServices} from './local-services.js'
+import type {LocalServices} from './local-services.js'
+import {idOf} from './local-services.js'
 
 /** How often everything is compared with the catalog (`ae_interval` in Consul). */
 const COMPARE_MS = 60_000
@@ -21,8 +22,10 @@ export interface CatalogSyncDeps {
 }
 
 interface CatalogServiceJson {
-  readonly ID: string
+  readonly Tags: readonly string[] | null
 }
+
+type ChangedItem = `${'service' | 'check'}:${string}`
 
 /**
  * Keeps the catalog in line with the metadata, addresses, services and checks of this agent (anti-entropy, consul agent/ae and agent/local):
@@ -31,17 +34,19 @@ interface CatalogServiceJson {
 export class CatalogSync {
   readonly #deps: CatalogSyncDeps
   readonly #changed = new Set<ChangedItem>()
-  /** The checks that were sent, by ID and without their output. */
-  readonly #sent = new Map<string, string>()
+  /** The checks that were sent, by ID. */
+  readonly #sent = new Map<string, CatalogCheck>()
   #isRunning = false
   #stopped = false
   #needsComparison = true
-  #timer: NodeJS.Timeout | undefined
+  #retry: NodeJS.Timeout | undefined
+  readonly #comparisons = setInterval(() => this.compare(), COMPARE_MS).unref()
   #waiting: (() => void)[] = []
 
   constructor(deps: CatalogSyncDeps) {
     this.#deps = deps
-    deps.local.onChange(item => {
+    deps.local.onChange(change => {
+      const item = `${change.startsWith('service:') ? 'service' : 'check'}:${idOf(change)}` as const
       // The output can change with each run, and each write goes to all servers. The next comparison sends it.
       if (this.#hasOnlyNewOutput(item)) return
       this.#changed.add(item)
@@ -69,26 +74,28 @@ export class CatalogSync {
 
   stop(): void {
     this.#stopped = true
-    clearTimeout(this.#timer)
+    clearTimeout(this.#retry)
+    clearInterval(this.#comparisons)
     this.#wake()
   }
 
   async #run(): Promise<void> {
     if (this.#isRunning || this.#stopped) return
     this.#isRunning = true
-    clearTimeout(this.#timer)
-    let waitMs = COMPARE_MS
+    clearTimeout(this.#retry)
+    // The other changes of the same request come first, so that a check is sent with its service
+    await Promise.resolve()
     try {
       while (!this.#stopped && (this.#needsComparison || this.#changed.size > 0)) {
-        if (this.#needsComparison) await this.#findDifferences()
-        this.#needsComparison = false
-        // The first of several changes is sent with the others
-        const items = [...this.#changed].slice(0, AT_ONCE_MAX)
-        await Promise.all(items.map(item => this.#send(item)))
+        if (this.#needsComparison) await this.#compareOnce()
+        const sends = [...this.#changed].slice(0, AT_ONCE_MAX).map(item => this.#send(item))
+        // After a failure, no older request may overtake the next attempt
+        await Promise.allSettled(sends)
+        await Promise.all(sends)
       }
       this.#wake()
     } catch (error) {
-      waitMs = RETRY_MS
+      this.#retry = setTimeout(() => void this.#run(), RETRY_MS).unref()
       const why = error instanceof Error ? error.message : String(error)
       this.#deps.log(
         'debug',
@@ -97,11 +104,16 @@ export class CatalogSync {
       )
     } finally {
       this.#isRunning = false
-      if (!this.#stopped)
-        this.#timer = setTimeout(() => {
-          this.#needsComparison ||= waitMs === COMPARE_MS
-          void this.#run()
-        }, waitMs).unref()
+    }
+  }
+
+  async #compareOnce(): Promise<void> {
+    this.#needsComparison = false
+    try {
+      await this.#findDifferences()
+    } catch (error) {
+      this.#needsComparison = true
+      throw error
     }
   }
 
@@ -112,7 +124,8 @@ export class CatalogSync {
   #hasOnlyNewOutput(item: ChangedItem): boolean {
     const id = idOf(item)
     const check = item.startsWith('check:') ? this.#deps.local.checks.get(id)?.check : undefined
-    return check !== undefined && this.#sent.get(id) === withoutOutput(check)
+    const sent = this.#sent.get(id)
+    return check !== undefined && sent !== undefined && withoutOutput(sent) === withoutOutput(check)
   }
 
   /** Marks what differs between this agent and the catalog. */
@@ -133,8 +146,12 @@ export class CatalogSync {
     if (!isSame(found.Node, {Meta: meta, TaggedAddresses: addresses}))
       await ask('PUT', '/v1/catalog/register', {...found.Node, NodeMeta: meta, TaggedAddresses: addresses})
     const services = new Map(Object.entries(found.Services ?? {}))
-    for (const [id, {service}] of local.services) {
+    for (const [id, {service, source}] of local.services) {
       const known = services.get(id)
+      // Others may change the tags of such a service in the catalog
+      const mayDiffer = service.enableTagOverride && !this.#changed.has(`service:${id}`)
+      if (mayDiffer && known !== undefined && plain(known.Tags) !== plain(service.tags))
+        local.addService({service: {...service, tags: known.Tags ?? []}, checks: []}, source)
       if (known === undefined || !isSame(known, serviceJson(service))) this.#changed.add(`service:${id}`)
     }
     for (const id of services.keys())
@@ -150,7 +167,8 @@ export class CatalogSync {
 
   async #send(item: ChangedItem): Promise<void> {
     const {local, identity, ask} = this.#deps
-    this.#changed.delete(item)
+    // A check may have gone with its service
+    if (!this.#changed.delete(item)) return
     const id = idOf(item)
     const {nodeName, address} = identity
     const node = {Node: nodeName, Address: address, SkipNodeUpdate: true}
@@ -164,7 +182,7 @@ export class CatalogSync {
         sent = local.checksOf(id)
         for (const check of sent) {
           this.#changed.delete(`check:${check.checkId}`)
-          this.#sent.set(check.checkId, withoutOutput(check))
+          this.#sent.set(check.checkId, check)
         }
         const body = {...node, Service: serviceJson(known.service), Checks: sent.map(checkJson)}
         return void (await ask('PUT', '/v1/catalog/register', body))
@@ -175,7 +193,7 @@ export class CatalogSync {
         return void (await ask('PUT', '/v1/catalog/deregister', {Node: nodeName, CheckID: id}))
       // It goes with its service
       if (this.#changed.has(`service:${check.serviceId}`)) return
-      this.#sent.set(id, withoutOutput(check))
+      this.#sent.set(id, check)
       await ask('PUT', '/v1/catalog/register', {...node, Check: checkJson(check)})
     } catch (error) {
       this.#changed.add(item)
@@ -185,7 +203,6 @@ export class CatalogSync {
   }
 }
 
-const idOf = (item: ChangedItem): string => item.slice(item.indexOf(':') + 1)
 const withoutOutput = (check: CatalogCheck): string => JSON.stringify({...check, output: ''})
 
 /** The addresses of a node by tag, in the order of the tags. */

@@ -8,7 +8,8 @@ export class CheckMonitor {
   readonly #check: CheckDefinition
   readonly #report: (result: ProbeResult) => void
   readonly #askCatalog: (target: string) => Promise<unknown>
-  readonly #abort = new AbortController()
+  /** Ends the current run. */
+  #abort: AbortController | undefined
   #timer: NodeJS.Timeout | undefined
   #passes = 0
   #failures = 0
@@ -34,35 +35,39 @@ export class CheckMonitor {
 
   stop(): void {
     clearTimeout(this.#timer)
-    this.#abort.abort()
+    this.#abort?.abort()
   }
 
-  /** A client reports the status of a TTL check. False if this is not one. */
-  clientReports(status: CheckStatus, output: string): boolean {
+  /** A client reports the status of a TTL check. It is valid for at most `leftMs`. False if this is not a TTL check. */
+  clientReports(status: CheckStatus, output: string, leftMs: number): boolean {
     const {probe} = this.#check
     if (probe.kind !== 'ttl') return false
     this.#lastOutput = limited(output)
-    this.#waitForReport(probe.ttlMs)
     this.#report({status, output: this.#lastOutput})
+    this.#waitForReport(Math.min(probe.ttlMs, leftMs))
     return true
   }
 
   #waitForReport(ttlMs: number): void {
     clearTimeout(this.#timer)
-    this.#timer = setTimeout(() => {
-      const last = this.#lastOutput === '' ? '' : ` (last output before timeout follows): ${this.#lastOutput}`
-      this.#report({status: 'critical', output: `TTL expired${last}`})
-    }, ttlMs)
+    if (ttlMs > 0) this.#timer = setTimeout(() => this.#expire(), ttlMs)
+    else this.#expire()
+  }
+
+  #expire(): void {
+    const last = this.#lastOutput === '' ? '' : ` (last output before timeout follows): ${this.#lastOutput}`
+    this.#report({status: 'critical', output: `TTL expired${last}`})
   }
 
   async #run(): Promise<void> {
     const {probe, timeoutMs, intervalMs} = this.#check
     if (probe.kind === 'ttl') return
+    const {signal} = (this.#abort = new AbortController())
     const result =
       probe.kind === 'alias'
         ? await askAboutNode(probe, this.#askCatalog)
-        : await runProbe(probe, timeoutMs, this.#abort.signal)
-    if (this.#abort.signal.aborted) return
+        : await runProbe(probe, timeoutMs, signal)
+    if (signal.aborted) return
     this.#count(result)
     this.#timer = setTimeout(() => void this.#run(), intervalMs)
   }

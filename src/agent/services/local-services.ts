@@ -22,8 +22,17 @@ export interface LocalCheck {
   readonly definition: CheckDefinition | undefined
 }
 
-/** What has changed, as `service:ID` or `check:ID`. */
-export type ChangedItem = `service:${string}` | `check:${string}`
+/**
+ * What has changed, as `KIND:ID`: a `service` or `check` was added, replaced or removed, a check has another `status` or
+ * output, or a client has sent a `report` for a TTL check.
+ */
+export type LocalChange = `${'service' | 'check' | 'status' | 'report'}:${string}`
+
+export const idOf = (change: LocalChange): string => change.slice(change.indexOf(':') + 1)
+
+/** The ID of the check that stands for maintenance mode of a service. Without a service, that of the node. */
+export const maintenanceId = (serviceId: string): string =>
+  serviceId === '' ? '_node_maintenance' : `_service_maintenance:${serviceId}`
 
 export interface LocalServicesDeps {
   readonly nodeName: string
@@ -35,8 +44,6 @@ export interface LocalServicesDeps {
 }
 
 const REAP_MS = 30_000
-export const NODE_MAINTENANCE = '_node_maintenance'
-const SERVICE_MAINTENANCE = '_service_maintenance:'
 const MAINTENANCE_REASON = 'but no reason was provided. This is a default message.'
 
 /** The services and checks of this agent, with their current status. */
@@ -49,7 +56,7 @@ export class LocalServices {
   readonly #checksByService = new Map<string, Set<string>>()
   readonly #aliases = new Set<string>()
   readonly #criticalSinceMs = new Map<string, number>()
-  readonly #listeners = new Set<(item: ChangedItem) => void>()
+  readonly #listeners = new Set<(change: LocalChange) => void>()
   readonly #reaper = setInterval(() => this.#reap(), REAP_MS).unref()
 
   constructor(deps: LocalServicesDeps) {
@@ -73,7 +80,7 @@ export class LocalServices {
   }
 
   /** Calls `listener` when a service or check is added, changed or removed. Returns how to stop that. */
-  onChange(listener: (item: ChangedItem) => void): () => void {
+  onChange(listener: (change: LocalChange) => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
@@ -82,9 +89,14 @@ export class LocalServices {
   addService({service, checks}: ServiceDefinition, source: Source, replacesChecks = false): void {
     for (const check of checks) this.#checkAllowed(check, source)
     this.#services.set(service.id, {service, source})
-    const kept = new Set(checks.map(({id}) => id))
+    const kept = new Set([maintenanceId(service.id), ...checks.map(({id}) => id)])
     if (replacesChecks)
       for (const {checkId} of this.checksOf(service.id)) if (!kept.has(checkId)) this.removeCheck(checkId)
+    for (const {checkId} of this.checksOf(service.id)) {
+      const known = this.#checks.get(checkId)
+      const names = {serviceName: service.service, serviceTags: service.tags}
+      if (known !== undefined) this.#checks.set(checkId, {...known, check: {...known.check, ...names}})
+    }
     for (const check of checks) this.addCheck(check, source)
     this.#changed(`service:${service.id}`)
   }
@@ -101,9 +113,7 @@ export class LocalServices {
   addCheck(definition: CheckDefinition, source: Source): void {
     this.#checkAllowed(definition, source)
     const {id, name, notes, serviceId, status, probe} = definition
-    const service = this.#services.get(serviceId)?.service
-    if (serviceId !== '' && service === undefined)
-      throw new DefinitionError(`check ${id}: there is no service with the ID ${serviceId}`)
+    const service = this.#serviceOf(id, serviceId)
     const before = this.#checks.get(id)?.check
     if (before !== undefined && before.serviceId !== serviceId) this.removeCheck(id)
     this.#monitors.get(id)?.stop()
@@ -148,18 +158,25 @@ export class LocalServices {
     return true
   }
 
-  /** A client reports the status of a TTL check. Returns the problem if it cannot. */
-  reportTtl(id: string, status: CheckStatus, output: string): 'unknown' | 'no-ttl' | undefined {
+  /** A client reports the status of a TTL check. `expiresAtMs` is for a report from before a restart. */
+  reportTtl(
+    id: string,
+    status: CheckStatus,
+    output: string,
+    expiresAtMs?: number,
+  ): 'unknown' | 'no-ttl' | undefined {
     const monitor = this.#monitors.get(id)
     if (monitor === undefined) return 'unknown'
-    return monitor.clientReports(status, output) ? undefined : 'no-ttl'
+    if (!monitor.clientReports(status, output, (expiresAtMs ?? Infinity) - Date.now())) return 'no-ttl'
+    this.#changed(`report:${id}`)
+    return undefined
   }
 
   /** Turns maintenance mode of the node or of a service on or off: a critical check. */
   setMaintenance(serviceId: string, enable: boolean, reason: string): void {
-    const id = serviceId === '' ? NODE_MAINTENANCE : SERVICE_MAINTENANCE + serviceId
+    const id = maintenanceId(serviceId)
     if (!enable) return void this.removeCheck(id)
-    const service = this.#services.get(serviceId)?.service
+    const service = this.#serviceOf(id, serviceId)
     const what = service === undefined ? 'node' : 'service'
     const check: CatalogCheck = {
       ...NO_CHECK,
@@ -204,6 +221,14 @@ export class LocalServices {
     for (const monitor of this.#monitors.values()) monitor.stop()
   }
 
+  /** The service of a new check. Undefined for a check of the node. */
+  #serviceOf(checkId: string, serviceId: string): CatalogService | undefined {
+    const service = this.#services.get(serviceId)?.service
+    if (serviceId !== '' && service === undefined)
+      throw new DefinitionError(`check ${checkId}: there is no service with the ID ${serviceId}`)
+    return service
+  }
+
   #checkAllowed({id, probe}: CheckDefinition, source: Source): void {
     if (probe.kind !== 'script' || this.#deps.scriptsFrom.includes(source)) return
     const settings = source === 'config' ? 'enable_local_script_checks' : 'enable_script_checks'
@@ -213,18 +238,17 @@ export class LocalServices {
   #report(id: string, {status, output}: ProbeResult): void {
     const known = this.#checks.get(id)
     if (known === undefined || (known.check.status === status && known.check.output === output)) return
-    this.#set({...known, check: {...known.check, status, output}})
+    this.#set({...known, check: {...known.check, status, output}}, 'status')
   }
 
-  #set(entry: LocalCheck): void {
+  #set(entry: LocalCheck, kind: 'check' | 'status' = 'check'): void {
     const {checkId, status} = entry.check
     if (status !== 'critical') this.#criticalSinceMs.delete(checkId)
     else if (!this.#criticalSinceMs.has(checkId)) this.#criticalSinceMs.set(checkId, performance.now())
     this.#checks.set(checkId, entry)
     const siblings = this.#checksByService.get(entry.check.serviceId) ?? new Set()
     this.#checksByService.set(entry.check.serviceId, siblings.add(checkId))
-    this.#changed(`check:${checkId}`)
-    if (entry.definition?.probe.kind !== 'alias') this.#followAliases()
+    this.#changed(`${kind}:${checkId}`)
   }
 
   /** Updates the alias checks of services of this agent. */
@@ -256,7 +280,9 @@ export class LocalServices {
     }
   }
 
-  #changed(item: ChangedItem): void {
-    for (const listener of this.#listeners) listener(item)
+  #changed(change: LocalChange): void {
+    for (const listener of this.#listeners) listener(change)
+    // An alias does not update other aliases, because they can form a loop
+    if (change.startsWith('service:') || !this.#aliases.has(idOf(change))) this.#followAliases()
   }
 }

@@ -1,10 +1,12 @@
-import {mkdirSync, readdirSync, readFileSync, rmSync} from 'node:fs'
-import {rm} from 'node:fs/promises'
+import {existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync} from 'node:fs'
+import {rm, writeFile} from 'node:fs/promises'
 import {join} from 'node:path'
-import {writeDurably} from '../../common/io/durable-file.js'
+import {replaceFile, syncDirectory} from '../../common/io/durable-file.js'
 import {sha256Hex} from '../../common/io/sha256.js'
+import type {Problem} from '../backend.js'
+import type {BodyFields} from '../http/body.js'
 import {readFields} from '../http/body.js'
-import {serviceJson} from '../http/catalog-json.js'
+import {checkJson, serviceJson} from '../http/catalog-json.js'
 import type {AgentLog} from '../logger.js'
 import {
   DefinitionError,
@@ -13,72 +15,89 @@ import {
   readCheckDefinition,
   readServiceDefinition,
 } from './definitions.js'
-import type {CheckDefinition} from './definitions.js'
-import type {ChangedItem, LocalServices} from './local-services.js'
+import type {LocalChange, LocalServices} from './local-services.js'
+import {idOf, maintenanceId} from './local-services.js'
+
+const DIRECTORIES = {service: 'services', check: 'checks', report: 'checks/state'}
+type Kind = keyof typeof DIRECTORIES
+/** Files that are written at the same time. The Raft log needs the other threads of Node. */
+const WRITERS = 2
 
 /**
- * Keeps what clients registered over a restart: one file for each service and check, with Consul's names and format
- * (`persistedService` and `persistedCheck`, consul agent/agent.go).
+ * Keeps what clients registered and reported over a restart: one file for each service, check and last report, with Consul's
+ * names and format (`persistedService`, `persistedCheck` and `persistedCheckState`, consul agent/agent.go).
  */
 export class SavedServices {
-  readonly #directories: {readonly service: string; readonly check: string}
+  readonly #dataDir: string
   readonly #local: LocalServices
   readonly #log: AgentLog
-  /** What each file contains. */
-  readonly #written = new Map<ChangedItem, string>()
-  readonly #changed = new Set<ChangedItem>()
-  #writing: Promise<void> | undefined
+  /** What the next round of writes saves. */
+  readonly #changed = new Set<LocalChange>()
+  #lastRound: Promise<Problem | undefined> = Promise.resolve(undefined)
 
   constructor(dataDir: string, local: LocalServices, log: AgentLog) {
-    this.#directories = {service: join(dataDir, 'services'), check: join(dataDir, 'checks')}
+    this.#dataDir = dataDir
     this.#local = local
     this.#log = log
   }
 
-  /** Registers what was saved, and saves every change from now on. */
+  /** Registers what was saved, and saves every change from now on. The config files win over what was saved. */
   restore(): void {
-    const {service, check} = this.#directories
-    for (const directory of [service, check]) mkdirSync(directory, {recursive: true, mode: 0o755})
-    this.#read(service, saved => {
-      const fields = saved.object('Service')
-      if (this.#local.services.has(fields.text('ID'))) return
-      this.#local.addService(readServiceDefinition(fields, this.#local.nodeName), 'client')
+    const local = this.#local
+    this.#read('service', saved => {
+      const definition = readServiceDefinition(saved.object('Service'), local.nodeName)
+      if (!local.services.has(definition.service.id)) local.addService(definition, 'client')
+      return definition.service.id
     })
-    this.#read(check, saved => {
-      const [record, type] = [saved.object('Check'), saved.object('ChkType')]
-      if (this.#local.checks.has(record.text('CheckID'))) return
-      const status = record.text('Status')
-      const definition: CheckDefinition = {
-        ...readCheckDefinition(type, {
-          id: record.text('CheckID'),
-          name: record.text('Name'),
-          serviceId: record.text('ServiceID'),
-        }),
-        ...(isStatus(status) ? {status} : {}),
-      }
-      this.#local.addCheck(definition, 'client')
+    this.#read('check', (saved, path) => this.#restoreCheck(saved, path))
+    this.#read('report', saved => {
+      const [id, status] = [saved.text('CheckID'), saved.text('Status')]
+      if (isStatus(status)) local.reportTtl(id, status, saved.text('Output'), saved.number('Expires') * 1000)
+      return id
     })
-    this.#local.onChange(item => {
-      this.#changed.add(item)
-      this.#writing ??= this.#write()
+    local.onChange(change => {
+      if (change.startsWith('status:')) return
+      if (this.#changed.size === 0) this.#lastRound = this.#lastRound.then(() => this.#write())
+      this.#changed.add(change)
+      if (change.startsWith('check:') && !local.checks.has(idOf(change)))
+        this.#changed.add(`report:${idOf(change)}`)
     })
   }
 
-  /** Resolves when all changes are on disk. */
-  async settled(): Promise<void> {
-    await this.#writing
+  /** Resolves when the changes until now are on disk, or with the reason why the last ones are not. */
+  settled(): Promise<Problem | undefined> {
+    return this.#lastRound
   }
 
-  #read(directory: string, add: (saved: ReturnType<typeof readFields>) => void): void {
+  #restoreCheck(saved: BodyFields, path: string): string {
+    const local = this.#local
+    const record = saved.object('Check')
+    const [id, serviceId] = [record.text('CheckID'), record.text('ServiceID')]
+    if (local.checks.has(id)) return id
+    if (id === maintenanceId(serviceId)) {
+      local.setMaintenance(serviceId, true, record.text('Notes'))
+      return id
+    }
+    const check = readCheckDefinition(saved.object('ChkType'), {id, name: record.text('Name'), serviceId})
+    // The service may have failed while the agent was stopped
+    local.addCheck({...check, status: 'critical'}, 'client')
+    if (check.probe.kind === 'ttl')
+      local.reportTtl(id, check.status, '', statSync(path).mtimeMs + check.probe.ttlMs)
+    return id
+  }
+
+  /** Reads all files of a kind. `add` returns the ID of what a file contains. */
+  #read(kind: Kind, add: (saved: BodyFields, path: string) => string): void {
+    const directory = this.#directory(kind)
+    mkdirSync(directory, {recursive: true, mode: 0o755})
     for (const entry of readdirSync(directory, {withFileTypes: true})) {
-      if (!entry.isFile()) continue
       const path = join(directory, entry.name)
-      if (entry.name.endsWith('.tmp')) {
-        rmSync(path, {force: true})
-        continue
-      }
+      if (entry.name.endsWith('.tmp')) rmSync(path, {force: true})
+      if (!entry.isFile() || !existsSync(path)) continue
       try {
-        add(readFields(JSON.parse(readFileSync(path, 'utf8')) as unknown))
+        const name = sha256Hex(add(readFields(JSON.parse(readFileSync(path, 'utf8')) as unknown), path))
+        // Old versions of Consul use another hash. Under that name the file would never be deleted.
+        if (name !== entry.name) renameSync(path, join(directory, name))
       } catch (error) {
         if (!(error instanceof DefinitionError) && !(error instanceof SyntaxError)) throw error
         this.#log('error', 'agent', `ignoring ${path}: ${error.message}`)
@@ -86,51 +105,59 @@ export class SavedServices {
     }
   }
 
-  async #write(): Promise<void> {
-    // Other changes of the same request come first
-    await Promise.resolve()
-    for (const item of this.#changed) {
-      this.#changed.delete(item)
-      try {
-        await this.#save(item)
-      } catch (error) {
-        this.#log('error', 'agent', `failed to save ${item}: ${String(error)}`)
-      }
-    }
-    this.#writing = undefined
+  #directory(kind: Kind): string {
+    return join(this.#dataDir, DIRECTORIES[kind])
   }
 
-  async #save(item: ChangedItem): Promise<void> {
-    const kind = item.startsWith('service:') ? 'service' : 'check'
-    const id = item.slice(kind.length + 1)
-    const path = join(this.#directories[kind], sha256Hex(id))
-    const text = kind === 'service' ? this.#serviceText(id) : this.#checkText(id)
-    if (text === this.#written.get(item)) return
-    if (text === undefined) {
-      this.#written.delete(item)
-      return rm(path, {force: true})
+  async #write(): Promise<Problem | undefined> {
+    const changes = [...this.#changed]
+    this.#changed.clear()
+    let failure: Problem | undefined
+    const failed = (what: string) => (error: unknown) => {
+      failure = {problem: `failed to save ${what}: ${String(error)}`}
+      this.#log('error', 'agent', failure.problem)
     }
-    await writeDurably(path, text)
-    this.#written.set(item, text)
+    const left = changes.values()
+    const writer = async (): Promise<void> => {
+      for (const change of left) await this.#save(change).catch(failed(change))
+    }
+    await Promise.all(Array.from({length: WRITERS}, writer))
+    for (const kind of new Set(changes.map(kindOf)))
+      if (kind !== 'report') await syncDirectory(this.#directory(kind)).catch(failed(DIRECTORIES[kind]))
+    return failure
   }
 
-  #serviceText(id: string): string | undefined {
-    const known = this.#local.services.get(id)
+  async #save(change: LocalChange): Promise<void> {
+    const [kind, id] = [kindOf(change), idOf(change)]
+    const path = join(this.#directory(kind), sha256Hex(id))
+    const content = CONTENTS[kind](this.#local, id)
+    if (content === undefined) return rm(path, {force: true})
+    // Reports are many, and the next one replaces one that a power failure has lost
+    if (kind === 'report') return writeFile(path, JSON.stringify(content), {mode: 0o600})
+    return replaceFile(path, JSON.stringify(content))
+  }
+}
+
+const kindOf = (change: LocalChange): Kind => change.slice(0, change.indexOf(':')) as Kind
+
+/** What each kind of file contains. Undefined if there must be no file. */
+const CONTENTS: Readonly<Record<Kind, (local: LocalServices, id: string) => object | undefined>> = {
+  service: ({services}, id) => {
+    const known = services.get(id)
     if (known?.source !== 'client') return undefined
-    return JSON.stringify({Token: '', Service: serviceJson(known.service), Source: 'local'})
-  }
-
-  /** The output is left out, because it changes often. */
-  #checkText(id: string): string | undefined {
-    const known = this.#local.checks.get(id)
-    if (known?.source !== 'client' || known.definition === undefined) return undefined
-    const {name, status, serviceId, serviceName, notes} = known.check
-    const Check = {Node: known.check.node, CheckID: id, Name: name, Status: status, Notes: notes}
-    return JSON.stringify({
-      Check: {...Check, ServiceID: serviceId, ServiceName: serviceName},
-      ChkType: checkTypeJson(known.definition),
-      Token: '',
-      Source: 'local',
-    })
-  }
+    return {Token: '', Service: serviceJson(known.service), Source: 'remote'}
+  },
+  check: ({checks}, id) => {
+    const known = checks.get(id)
+    if (known?.source !== 'client') return undefined
+    const {check, definition} = known
+    const ChkType = definition === undefined ? null : checkTypeJson(definition)
+    return {Check: checkJson(check), ChkType, Token: '', Source: 'remote'}
+  },
+  report: ({checks}, id) => {
+    const {check, definition} = checks.get(id) ?? {}
+    if (check === undefined || definition?.probe.kind !== 'ttl') return undefined
+    const Expires = Math.floor((Date.now() + definition.probe.ttlMs) / 1000)
+    return {CheckID: id, Output: check.output, Status: check.status, Expires}
+  },
 }

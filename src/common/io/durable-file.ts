@@ -31,6 +31,12 @@ export async function makePrivateDirectory(directory: string): Promise<void> {
 
 /** Writes a file completely or not at all: temporary file, fsync, rename, fsync of the directory. */
 export async function writeDurably(path: string, text: string | Uint8Array): Promise<void> {
+  await replaceFile(path, text)
+  await syncDirectory(dirname(path))
+}
+
+/** Like `writeDurably`, for a caller that writes several files and then syncs their directory once. */
+export async function replaceFile(path: string, text: string | Uint8Array): Promise<void> {
   const temporary = `${path}.${randomBytes(6).toString('hex')}.tmp`
   try {
     const handle = await open(temporary, 'wx', 0o600)
@@ -45,5 +51,4 @@ export async function writeDurably(path: string, text: string | Uint8Array): Pro
     await rm(temporary, {force: true})
     throw error
   }
-  await syncDirectory(dirname(path))
 }
