@@ -61,9 +61,33 @@ const TIMEOUT_MS = {script: 30_000, http: 10_000, tcp: 10_000}
 const DEREGISTER_AFTER_MS_MIN = 60_000
 /** How often the catalog is asked about another node. */
 const ALIAS_NODE_MS = 5000
+/** About 25 days. A longer timer of Node would fire at once. */
+const DURATION_MS_MAX = 2 ** 31 - 1
+
+/** The same fields, but a value of the wrong type throws instead of counting as missing. */
+function strict(fields: BodyFields): BodyFields {
+  const checked =
+    <T>(read: (name: string) => T, type: string) =>
+    (name: string): T => {
+      const value = read(name)
+      if (fields.has(name) && JSON.stringify(value) !== JSON.stringify(fields.value(name)))
+        throw new DefinitionError(`${name} must be ${type}`)
+      return value
+    }
+  return {
+    ...fields,
+    text: checked(name => fields.text(name), 'a string'),
+    number: checked(name => fields.number(name), 'a whole number'),
+    boolean: checked(name => fields.boolean(name), 'true or false'),
+    texts: checked(name => fields.texts(name), 'a list of strings'),
+    map: checked(name => fields.map(name), 'a map of strings'),
+    object: name => strict(fields.object(name)),
+  }
+}
 
 /** Reads a service with its checks. Names may be written as in config files or as in the HTTP API. */
-export function readServiceDefinition(fields: BodyFields, node: string): ServiceDefinition {
+export function readServiceDefinition(json: BodyFields, node: string): ServiceDefinition {
+  const fields = strict(json)
   // Consul saves the name as `Service`
   const name = fields.text('Name') || fields.text('Service')
   if (name === '') throw new DefinitionError('a service needs a name')
@@ -93,7 +117,10 @@ export function readServiceDefinition(fields: BodyFields, node: string): Service
     weights,
     enableTagOverride: fields.boolean('EnableTagOverride'),
   }
-  const checks = [...several(fields.value('Check')), ...several(fields.value('Checks'))].map(readFields)
+  const checks = [...several(fields.value('Check')), ...several(fields.value('Checks'))]
+    .map(readFields)
+    // Some clients send an empty check if they mean none
+    .filter(check => check.names().some(field => Boolean(check.value(field))))
   return {
     service,
     checks: checks.map((check, at) =>
@@ -136,9 +163,10 @@ export const several = (value: unknown): readonly unknown[] =>
 
 /** Reads a check. `known` has what follows from its service. */
 export function readCheckDefinition(
-  fields: BodyFields,
+  json: BodyFields,
   known?: Pick<CheckDefinition, 'id' | 'name' | 'serviceId'>,
 ): CheckDefinition {
+  const fields = strict(json)
   const name = fields.text('Name') || (known?.name ?? '')
   const id = fields.text('CheckID') || fields.text('ID') || (known?.id ?? name)
   if (name === '' || id === '') throw new DefinitionError('a check needs a name')
@@ -151,7 +179,9 @@ export function readCheckDefinition(
     // In JSON, a number is in nanoseconds
     const ms =
       typeof value === 'string' ? parseGoDuration(value) : typeof value === 'number' ? value / 1e6 : undefined
-    return ms !== undefined && ms >= 0 ? ms : fail(`${field} must be a duration such as "10s"`)
+    return ms !== undefined && ms >= 0
+      ? Math.min(ms, DURATION_MS_MAX)
+      : fail(`${field} must be a duration such as "10s"`)
   }
   const probe = readProbe(fields, duration, fail)
   const intervalMs = probe.kind === 'alias' ? ALIAS_NODE_MS : duration('Interval')

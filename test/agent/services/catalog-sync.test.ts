@@ -1,0 +1,72 @@
+import t, {type Test} from 'tap'
+import {serveAlone} from '../http/single-server.js'
+
+async function serve(t: Test) {
+  const served = await serveAlone()
+  t.teardown(() => served.api.stop())
+  t.teardown(() => served.close())
+  const compare = async (): Promise<void> => {
+    served.api.compareCatalog()
+    await served.api.context.synced()
+  }
+  await compare()
+  const put = (path: string, body = {}) => served.ask('PUT', `/v1/${path}`, JSON.stringify(body))
+  const get = async (path: string) => (await served.ask('GET', `/v1/${path}`)).json()
+  return {backend: served.backend, compare, put, get}
+}
+const REGISTER = 'agent/service/register'
+
+t.test('a service and its checks reach the catalog in one log entry', async t => {
+  const {backend, put, get} = await serve(t)
+  const {index} = backend
+  await put(REGISTER, {Name: 'web', Checks: [{TTL: '1h'}, {TTL: '2h'}]})
+  t.match(await get('health/checks/web'), {length: 2})
+  t.equal(backend.index, index + 1)
+})
+
+t.test('with EnableTagOverride, tags that were changed in the catalog stay', async t => {
+  const {backend, compare, put, get} = await serve(t)
+  for (const [Service, EnableTagOverride] of [
+    ['redis', true],
+    ['web', false],
+  ] as const) {
+    await put(REGISTER, {Name: Service, Tags: ['replica'], EnableTagOverride, Check: {TTL: '1h'}})
+    await put('catalog/register', {
+      Node: 'ref',
+      SkipNodeUpdate: true,
+      Service: {Service, Tags: ['primary'], EnableTagOverride},
+    })
+  }
+  await compare()
+  t.has(await get('catalog/services'), {redis: ['primary'], web: ['replica']})
+  const {index} = backend
+  await compare()
+  t.equal(backend.index, index, 'nothing is written again')
+})
+
+t.test('an alias check fails when its service is deregistered, and passes when it is back', async t => {
+  const {put, get} = await serve(t)
+  await put(REGISTER, {Name: 'web'})
+  await put(REGISTER, {Name: 'proxy', Check: {AliasService: 'web'}})
+  await put('agent/service/deregister/web')
+  t.match(await get('health/checks/proxy'), [{Status: 'critical'}])
+  await put(REGISTER, {Name: 'web', Check: {}})
+  t.match(await get('health/checks/proxy'), [{Status: 'passing'}])
+})
+
+t.test('a TTL of a year does not expire at once', async t => {
+  const {put, get} = await serve(t)
+  await put(REGISTER, {Name: 'web', Check: {TTL: '8760h', Status: 'passing'}})
+  await new Promise(resolve => setTimeout(resolve, 10))
+  t.match(await get('agent/checks'), {'service:web': {Status: 'passing'}})
+})
+
+t.test('a value of the wrong type is refused', async t => {
+  const {put, get} = await serve(t)
+  t.match(await put(REGISTER, {Name: 'web', Port: '80'}), {status: 400, text: 'Port must be a whole number'})
+  t.match(await put(REGISTER, {Name: 'web', Tags: 'a'}), {
+    status: 400,
+    text: 'Tags must be a list of strings',
+  })
+  t.same(await get('agent/services'), {})
+})
