@@ -18,6 +18,7 @@ export type Probe =
       readonly skipVerify: boolean
     }
   | {readonly kind: 'tcp'; readonly address: string}
+  | {readonly kind: 'grpc'; readonly target: string; readonly useTls: boolean; readonly skipVerify: boolean}
   | AliasProbe
 
 /** Has the status of another service, named by its ID, or of a node. */
@@ -57,7 +58,7 @@ export interface ServiceDefinition {
 export class DefinitionError extends Error {}
 
 /** A TTL check of Consul has no timeout; the others have this one unless they name another. */
-const TIMEOUT_MS = {script: 30_000, http: 10_000, tcp: 10_000}
+const TIMEOUT_MS = {script: 30_000, http: 10_000, tcp: 10_000, grpc: 10_000}
 const DEREGISTER_AFTER_MS_MIN = 60_000
 /** How often the catalog is asked about another node. */
 const ALIAS_NODE_MS = 5000
@@ -207,7 +208,7 @@ export function readCheckDefinition(
 export const isStatus = (text: string): text is CheckStatus =>
   text === 'passing' || text === 'warning' || text === 'critical'
 
-const UNSUPPORTED = ['GRPC', 'H2PING', 'UDP', 'DockerContainerID', 'OSService']
+const UNSUPPORTED = ['H2PING', 'UDP', 'DockerContainerID', 'OSService']
 
 function readProbe(
   fields: BodyFields,
@@ -236,10 +237,20 @@ function readProbe(
   }
   const address = fields.text('TCP')
   if (address !== '') return {kind: 'tcp', address}
+  const target = fields.text('GRPC')
+  if (target !== '')
+    return {
+      kind: 'grpc',
+      target,
+      useTls: fields.boolean('GRPCUseTLS'),
+      skipVerify: fields.boolean('TLSSkipVerify'),
+    }
   const [node, service] = [fields.text('AliasNode'), fields.text('AliasService')]
   if (node !== '' || service !== '') return {kind: 'alias', node, service}
   const ttlMs = duration('TTL')
-  return ttlMs > 0 ? {kind: 'ttl', ttlMs} : fail('it needs args, http, tcp, ttl, alias_service or alias_node')
+  return ttlMs > 0
+    ? {kind: 'ttl', ttlMs}
+    : fail('it needs args, http, tcp, grpc, ttl, alias_service or alias_node')
 }
 
 /** A check as Consul saves it in its data directory (`structs.CheckType`). Durations are in nanoseconds. */
@@ -254,6 +265,9 @@ export function checkTypeJson(check: CheckDefinition): Readonly<Record<string, u
     ...(probe.kind === 'ttl' ? {TTL: ns(probe.ttlMs)} : undefined),
     ...(probe.kind === 'script' ? {ScriptArgs: probe.args} : undefined),
     ...(probe.kind === 'tcp' ? {TCP: probe.address} : undefined),
+    ...(probe.kind === 'grpc'
+      ? {GRPC: probe.target, GRPCUseTLS: probe.useTls, TLSSkipVerify: probe.skipVerify}
+      : undefined),
     ...(probe.kind === 'alias' ? {AliasNode: probe.node, AliasService: probe.service} : undefined),
     ...(probe.kind === 'http'
       ? {

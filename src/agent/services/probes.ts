@@ -29,15 +29,24 @@ export async function runProbe(
   timeoutMs: number,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
-  const both = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+  // Not AbortSignal.timeout: inside AbortSignal.any, the garbage collector of Node 20 can remove it before it fires
+  const ending = new AbortController()
+  const end = (): void => ending.abort()
+  const timer = setTimeout(end, timeoutMs)
+  signal.addEventListener('abort', end)
+  const both = ending.signal
   try {
     if (probe.kind === 'script') return await runScript(probe.args, both)
     if (probe.kind === 'tcp') return await openTcp(probe.address, both)
+    if (probe.kind === 'grpc') return await (await import('./grpc-health.js')).askGrpc(probe, both)
     return await askHttp(probe, both)
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
     const why = both.aborted ? `no result within ${timeoutMs / 1000}s` : String((cause as Error).message)
     return {status: 'critical', output: limited(why)}
+  } finally {
+    clearTimeout(timer)
+    signal.removeEventListener('abort', end)
   }
 }
 

@@ -1,12 +1,10 @@
-import {spawn} from 'node:child_process'
-import {mkdirSync} from 'node:fs'
-import {join} from 'node:path'
 import type {Test} from 'tap'
 import t from 'tap'
 import {leaderKeyOf} from '../../../src/agent/discovery/leader-key.js'
 import type {LeaderKey} from '../../../src/agent/discovery/leader-key.js'
 import {parseProvider} from '../../../src/agent/discovery/provider-text.js'
 import {Agents, call, until} from '../../helpers/agents.js'
+import {startEtcd} from '../../helpers/etcd.js'
 import {serverDirectory} from '../../helpers/server-directory.js'
 
 const keyOf = (text: string): LeaderKey => {
@@ -48,21 +46,8 @@ async function cluster(t: Test, agents: Agents, provider: string): Promise<void>
 t.test('with etcd, the first server that creates the key bootstraps the cluster', async t => {
   const {directory, atEnd} = serverDirectory(t)
   const agents = new Agents(directory, '71.67')
-  const [client, peer] = ['http://127.71.67.9:2379', 'http://127.71.67.9:2380']
-  const flags = {
-    ...{'data-dir': join(directory, 'etcd'), 'listen-client-urls': client, 'advertise-client-urls': client},
-    ...{'listen-peer-urls': peer, 'initial-advertise-peer-urls': peer, 'initial-cluster': `default=${peer}`},
-  }
-  mkdirSync(flags['data-dir'], {mode: 0o700})
-  const argv = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
-  const etcd = spawn('etcd', argv, {stdio: 'ignore'})
-  atEnd(async () => {
-    await agents.stopAll()
-    etcd.kill('SIGKILL')
-  })
-  await until('etcd', async () =>
-    (await fetch(`${client}/health`).catch(() => undefined))?.ok ? true : undefined,
-  )
+  atEnd(() => agents.stopAll())
+  const client = await startEtcd({directory, atEnd}, '127.71.67.9')
   await cluster(t, agents, `provider=etcd-kv address=${client} key=fleet`)
 })
 

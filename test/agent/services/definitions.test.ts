@@ -43,13 +43,13 @@ t.test('a definition that cannot work is refused with the reason', async t => {
   t.throws(() => service({port: 80}), /needs a name/)
   t.throws(() => service({name: 'web', port: 99_999}), /service web: port 99999/)
   t.throws(() => service({name: 'web', kind: 'connect-proxy'}), /Connect/)
-  t.throws(() => check({}), /check c: it needs args, http, tcp, ttl, alias_service or alias_node/)
+  t.throws(() => check({}), /check c: it needs args, http, tcp, grpc, ttl, alias_service or alias_node/)
   t.throws(() => check({http: 'localhost', interval: '1s'}), /check c: localhost is not an HTTP URL/)
   t.throws(() => check({tcp: 'localhost:80'}), /check c: it needs an interval/)
   t.throws(() => check({ttl: 'soon'}), /check c: TTL must be a duration/)
   t.throws(
-    () => check({grpc: 'localhost:80', interval: '1s'}),
-    /does not support GRPC checks; use args, http or tcp/,
+    () => check({udp: 'localhost:80', interval: '1s'}),
+    /does not support UDP checks; use args, http or tcp/,
   )
 })
 

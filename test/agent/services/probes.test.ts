@@ -1,5 +1,7 @@
 import {createServer} from 'node:http'
 import type {AddressInfo} from 'node:net'
+import {setFlagsFromString} from 'node:v8'
+import {runInNewContext} from 'node:vm'
 import t from 'tap'
 import {limited, runProbe} from '../../../src/agent/services/probes.js'
 
@@ -67,4 +69,11 @@ t.test('HTTP and TCP checks', async t => {
   t.same(seen[0], ['POST', 'b'])
   t.match(await runProbe({kind: 'tcp', address: `127.0.0.1:${port}`}, 20_000, never), {status: 'passing'})
   t.match(await runProbe({kind: 'tcp', address: '127.0.0.1:1'}, 20_000, never), {status: 'critical'})
+})
+
+t.test('the timeout of a check survives a garbage collection', async t => {
+  setFlagsFromString('--expose-gc')
+  const result = script('sleep 20', 200)
+  setTimeout(runInNewContext('gc') as () => void, 10)
+  t.match(await result, {status: 'critical'})
 })
