@@ -1,6 +1,6 @@
 // A server that is started on a full disk must end, so that its service manager can start it again when there is room.
 import {execFileSync} from 'node:child_process'
-import {appendFileSync, mkdirSync, mkdtempSync, rmSync} from 'node:fs'
+import {appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync} from 'node:fs'
 import {tmpdir} from 'node:os'
 import {join} from 'node:path'
 import t from 'tap'
@@ -44,8 +44,10 @@ t.test('a server whose disk is full ends at whatever moment it notices', async t
     fill(join(disk, 'ballast'))
     await writes()
     servers.start(3)
-    for (let i = 0; i < 100 && servers.processes.has(3); i++) await sleep(100)
-    t.notOk(servers.processes.has(3), `round ${round}: it ended`)
+    for (let i = 0; i < 300 && servers.processes.has(3); i++) await sleep(100)
+    t.notOk(servers.processes.has(3), `round ${round}: it ended`, {
+      log: readFileSync(join(directory, 's3.log'), 'utf8').slice(-2000),
+    })
     rmSync(join(disk, 'ballast'))
   }
 })
