@@ -59,17 +59,11 @@ export const checkedInstances = (
   name: string,
   tags: readonly string[],
 ): readonly CheckServiceNode[] =>
-  instancesWith(tables, name, tags).map(({node, service}) => {
-    const checks = nodeChecks(tables, service.node)
-    return {
-      node,
-      service,
-      checks: [
-        ...checks.filter(check => check.serviceId === ''),
-        ...checks.filter(check => check.serviceId !== '' && check.serviceId === service.id),
-      ],
-    }
-  })
+  instancesWith(tables, name, tags).map(({node, service}) => ({
+    node,
+    service,
+    checks: [...tables.checksOf(service.node, ''), ...tables.checksOf(service.node, service.id)],
+  }))
 
 /** The checks of a node and its services. */
 export const nodeChecks = (tables: Tables, node: string): readonly CatalogCheck[] =>

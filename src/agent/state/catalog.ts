@@ -128,10 +128,9 @@ export function putCheck(change: Change, wanted: CatalogCheck): CommandError | u
     check = {...check, serviceName: service.service, serviceTags: service.tags}
   }
   if (check.status === 'critical') endSessions(change, check.node, check)
-  const key = partKey(check.node, check.checkId)
-  const old = tables.checks.get(key)?.value
+  const old = tables.checks.get(partKey(check.node, check.checkId))?.value
   if (old !== undefined && sameCheck(old, check)) return undefined
-  tables.checks.set({key, value: {...check, createIndex: old?.createIndex ?? index, modifyIndex: index}})
+  tables.putCheck({...check, createIndex: old?.createIndex ?? index, modifyIndex: index})
   touchCheck(change, check)
   return undefined
 }
@@ -156,8 +155,7 @@ export function deleteService(change: Change, node: string, id: string): void {
   const {tables, index} = change
   const service = tables.services.get(partKey(node, id))?.value
   if (service === undefined) return
-  for (const check of valuesWithPrefix(tables.checks, nodeKey(node) + SEPARATOR))
-    if (check.serviceId === id) deleteCheck(change, node, check.checkId)
+  for (const check of tables.checksOf(node, id)) deleteCheck(change, node, check.checkId)
   tables.removeService(service)
   tables.setIndex('services', index)
   tables.setIndex(serviceIndexName(service.service), index)
@@ -167,7 +165,7 @@ export function deleteService(change: Change, node: string, id: string): void {
 
 /** Deletes a check and ends the sessions that depend on it. */
 export function deleteCheck(change: Change, node: string, id: string): void {
-  const check = change.tables.checks.delete(partKey(node, id))?.value
+  const check = change.tables.removeCheck(node, id)
   if (check === undefined) return
   touchCheck(change, check)
   endSessions(change, node, check)

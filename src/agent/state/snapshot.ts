@@ -178,10 +178,8 @@ export class SnapshotReader {
     const at = {createIndex: node.createIndex || index, modifyIndex: node.modifyIndex || index}
     this.tables.nodes.set({key: nodeKey(node.node), value: this.#bounded({...node, ...at})})
     if (service !== undefined) this.tables.putService(this.#bounded({...service, node: node.node}))
-    for (const check of checks) {
-      const value = this.#bounded(check.node === '' ? {...check, node: node.node} : check)
-      this.tables.checks.set({key: nodeKey(value.node) + SEPARATOR + check.checkId, value})
-    }
+    for (const check of checks)
+      this.tables.putCheck(this.#bounded(check.node === '' ? {...check, node: node.node} : check))
   }
 
   #bounded<T extends Indexed>(value: T): T {

@@ -71,6 +71,8 @@ export class Tables {
   readonly nodeSessions: OrderedMap<Keyed>
   /** Service name in lower case, separator, key in `services`. Derived from `services`. */
   readonly serviceNames: OrderedMap<Keyed>
+  /** The checks by node in lower case, separator, service ID, separator, check ID. Derived from `checks`. */
+  readonly #serviceChecks: OrderedMap<Row<CatalogCheck>>
   autopilot: AutopilotConfig | undefined
   readonly opaque: OpaqueRecord[]
   pending: PendingRestore | undefined
@@ -87,6 +89,7 @@ export class Tables {
     this.locks = from?.locks.fork() ?? new OrderedMap()
     this.nodeSessions = from?.nodeSessions.fork() ?? new OrderedMap()
     this.serviceNames = from?.serviceNames.fork() ?? new OrderedMap()
+    this.#serviceChecks = from === undefined ? new OrderedMap() : from.#serviceChecks.fork()
     this.autopilot = from?.autopilot
     this.opaque = from?.opaque.slice() ?? []
     this.pending = from?.pending
@@ -139,6 +142,23 @@ export class Tables {
     this.serviceNames.set({key: serviceKey(service.service) + SEPARATOR + key})
   }
 
+  putCheck(check: CatalogCheck): void {
+    const old = this.checks.set({key: partKey(check.node, check.checkId), value: check})?.value
+    if (old !== undefined) this.#serviceChecks.delete(serviceCheckKey(old))
+    this.#serviceChecks.set({key: serviceCheckKey(check), value: check})
+  }
+
+  removeCheck(node: string, id: string): CatalogCheck | undefined {
+    const old = this.checks.delete(partKey(node, id))?.value
+    if (old !== undefined) this.#serviceChecks.delete(serviceCheckKey(old))
+    return old
+  }
+
+  /** The checks of one service. With an empty ID, those of the node itself. */
+  checksOf(node: string, serviceId: string): readonly CatalogCheck[] {
+    return valuesWithPrefix(this.#serviceChecks, partKey(node, serviceId) + SEPARATOR)
+  }
+
   removeService(service: CatalogService): void {
     const key = partKey(service.node, service.id)
     this.services.delete(key)
@@ -163,6 +183,8 @@ export const serviceKey = (name: string): string => name.toLowerCase()
 export const serviceIndexName = (name: string): IndexName => `service.${serviceKey(name)}`
 /** The key of a service or a check. */
 export const partKey = (node: string, id: string): string => nodeKey(node) + SEPARATOR + id
+const serviceCheckKey = ({node, serviceId, checkId}: CatalogCheck): string =>
+  partKey(node, serviceId) + SEPARATOR + checkId
 /** The values under a prefix as a list, so that the map can change during the iteration. */
 export function valuesWithPrefix<T>(map: OrderedMap<Row<T>>, prefix: string): readonly T[] {
   const values: T[] = []
