@@ -53,6 +53,7 @@ import {applyCommand} from './context.js'
 import type {Json} from './json.js'
 import {parseJson, sortedMap} from './json.js'
 import type {ParsedRequest} from './request.js'
+import {inTurn} from './turns.js'
 
 type Table = 'nodes' | 'services' | 'checks'
 
@@ -76,10 +77,14 @@ function catalogQuery<T>(
   return context.consistency.query(parsed, {
     catalog: true,
     watch: query.watched.map((table): WatchTarget => ({table})),
-    run: ({tables}) => {
-      const {index, found} = query.run(tables)
-      return {index, answer: meta => show(found(), meta)}
-    },
+    run: ({tables}) => ({
+      index: query.run(tables).index,
+      // One change can wake hundreds of clients. Consensus goes on between their answers.
+      answer: meta => {
+        const now = tables.fork()
+        return inTurn(() => show(query.run(now).found(), meta))
+      },
+    }),
     rpc: {
       ...query.rpc,
       read: reader => {
@@ -182,7 +187,7 @@ export async function healthNode(
   return checksQuery(context, parsed, 'Health.NodeChecks', {node}, tables => nodeChecks(tables, node))
 }
 
-/** `GET /v1/health/state/STATE`. `any` returns all checks. */
+/** `GET /v1/health/checks/NAME`: the checks of all instances of a service. */
 export async function healthChecks(
   context: Context,
   parsed: ParsedRequest,

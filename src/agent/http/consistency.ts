@@ -31,7 +31,7 @@ export type ConsistencyMode = 'default' | 'consistent' | 'stale'
 
 /** The result of a query. `answer` builds the response, and is called only if it is sent. */
 export interface QueryResult extends Indexed {
-  answer(meta: Headers): HttpResponse
+  answer(meta: Headers): HttpResponse | Promise<HttpResponse>
 }
 
 export interface Indexed {

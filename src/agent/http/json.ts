@@ -7,14 +7,20 @@ export type Json =
  * and adds a newline (`marshalJSON`, consul agent/http.go).
  */
 export function goJson(value: Json, pretty: boolean): string {
-  return pretty ? `${written(value, '\n')}\n` : written(value, undefined)
+  if (pretty) return `${written(value, '\n')}\n`
+  try {
+    return goText(value)
+  } catch {
+    // JSON.stringify is much faster, but refuses a bigint
+    return written(value, undefined)
+  }
 }
 
 /** An item of a list that `goJson` would indent. */
 export const goItem = (value: Json): string => written(value, '\n    ')
 
-/** A string as Go's encoding/json writes it, with quotes. */
-export function goText(value: string): string {
+/** A value without a bigint as Go's encoding/json writes it. */
+export function goText(value: Json): string {
   const text = JSON.stringify(value)
   return UNSAFE.test(text) ? text.replace(UNSAFE_ALL, escaped) : text
 }
