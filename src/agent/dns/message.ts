@@ -47,7 +47,8 @@ const RESPONSE = 0x8000
 const OPCODE = 0x7800
 /** Without EDNS0, a response over UDP has at most this many bytes. */
 const UDP_BYTES = 512
-const UDP_BYTES_MAX = 65_467
+/** A query over UDP can have a forged sender, who must not get a thousand times its size (RFC 6891, 6.2.5). */
+const UDP_BYTES_MAX = 4096
 const TCP_BYTES_MAX = 65_535
 const UDP_ANSWERS_MAX = 8
 /** An IPv4 address. No other record is smaller. */

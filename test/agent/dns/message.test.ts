@@ -85,3 +85,11 @@ t.test('no packet makes the reader or the writer throw', async t => {
   }
   t.ok(read > 1000)
 })
+
+t.test('a response over UDP has at most 4096 bytes, whatever the query asks for', async t => {
+  const additionals = [{...EDNS, udpPayloadSize: 65_535, flag_do: false, options: []}]
+  const answers = Array.from({length: 1000}, (_, port) => answerOf('n1.node.consul', port).answers).flat()
+  const response = respond(encode({...decode(QUERY), additionals}), {...answerOf('n1.node.consul'), answers})
+  t.ok(response.length > 4000 && response.length <= 4096)
+  t.ok(decode(response).flag_tc)
+})
