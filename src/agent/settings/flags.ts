@@ -152,7 +152,7 @@ export const AGENT_FLAGS: readonly AgentFlag[] = [
     'text',
     'bind',
     'bind_addr',
-    'Address for traffic between agents. Default: 127.0.0.1.',
+    'Address for traffic between agents. Default: 127.0.0.1, or all with -advertise.',
     'ADDRESS',
   ),
   flag(

@@ -41,8 +41,8 @@ export function resolvePorts(
 
 /**
  * The addresses to listen on and to advertise (`builder.build`, consul agent/config/builder.go). Unlike Consul, an
- * agent without `bind_addr` listens only on 127.0.0.1. Supports the go-sockaddr templates `GetPrivateIP` and
- * `GetInterfaceIP`.
+ * agent without `bind_addr` and `advertise_addr` listens only on 127.0.0.1. Supports the go-sockaddr templates
+ * `GetPrivateIP` and `GetInterfaceIP`.
  */
 export function resolveAddresses(
   settings: AgentSettings,
@@ -60,7 +60,10 @@ export function resolveAddresses(
     report(`${path}: '${printable(text, 80)}' ${why}${settings.sourceText(path)}`)
     return byDefault
   }
-  const bind = ipAddress(LOOPBACK, 'bind_addr')
+  const bind = ipAddress(
+    defaultBind(expand(settings.text('advertise_addr') ?? '', interfaces)[0]),
+    'bind_addr',
+  )
   const family = isIpv4(bind) ? 'advertise_addr_ipv4' : 'advertise_addr_ipv6'
   const configured = ipAddress('', 'advertise_addr', family)
   const advertise =
@@ -85,6 +88,12 @@ export function resolveAddresses(
     }),
     cli: listeners('addresses.rpc', ports.cli),
   }
+}
+
+/** An agent that advertises an address must be reachable there, also behind the port mapping of a container. */
+function defaultBind(advertised = LOOPBACK): string {
+  if (advertised.startsWith('127.') || advertised === '::1') return advertised
+  return isIpv4(advertised) ? '0.0.0.0' : '::'
 }
 
 /** Whether the address stands for all addresses of the machine. */

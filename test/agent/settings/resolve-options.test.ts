@@ -151,6 +151,8 @@ t.test('the advertised address follows the bind address, and templates and Unix 
     const settings = new AgentSettings(readAgentConfig(text, 'hcl', 'f').settings)
     return {...resolveAddresses(settings, ports, interfaces, problem => problems.push(problem)), problems}
   }
+  t.match(of('advertise_addr = "172.16.20.132"'), {bind: '0.0.0.0', advertise: '172.16.20.132'})
+  t.match(of('advertise_addr = "127.0.0.2"'), {bind: '127.0.0.2'})
   t.match(of('bind_addr = "0.0.0.0"'), {bind: '0.0.0.0', advertise: '10.1.2.3', problems: []})
   const two = [...lan, {name: 'eth2', address: '192.168.0.9'}]
   t.match(of('bind_addr = "0.0.0.0"', two).problems, [
