@@ -105,6 +105,8 @@ export function readServiceDefinition(json: BodyFields, node: string): ServiceDe
       `service ${name}: Weights.Passing must be from 1 to 65535, and Weights.Warning from 0 to 65535`,
     )
   const address = fields.text('Address')
+  if (['0.0.0.0', '::', '[::]'].includes(address))
+    throw new DefinitionError(`Invalid service address: nobody can connect to ${name} at ${address}`)
   const service: CatalogService = {
     ...NO_SERVICE,
     node,

@@ -61,12 +61,16 @@ t.test('a TTL of a year does not expire at once', async t => {
   t.match(await get('agent/checks'), {'service:web': {Status: 'passing'}})
 })
 
-t.test('a value of the wrong type is refused', async t => {
+t.test('a value that cannot be used is refused', async t => {
   const {put, get} = await serve(t)
   t.match(await put(REGISTER, {Name: 'web', Port: '80'}), {status: 400, text: 'Port must be a whole number'})
   t.match(await put(REGISTER, {Name: 'web', Tags: 'a'}), {
     status: 400,
     text: 'Tags must be a list of strings',
+  })
+  t.match(await put(REGISTER, {Name: 'web', Address: '0.0.0.0'}), {
+    status: 400,
+    text: /^Invalid service address/,
   })
   t.same(await get('agent/services'), {})
 })
