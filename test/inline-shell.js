@@ -20,7 +20,8 @@ const writeModules = () => {
   for (const name of readdirSync(source, {recursive: true})) {
     const path = join(source, name)
     if (name.endsWith('.sh.ts') && !existsSync(path.slice(0, -'.ts'.length))) rmSync(path)
-    if (!name.endsWith('.sh')) continue
+    // A script that begins with #! is a program of its own
+    if (!name.endsWith('.sh') || readFileSync(path, 'utf8').startsWith('#!')) continue
     const module = `const script: string = ${JSON.stringify(textOf(path))}\nexport default script\n`
     const isWritten = existsSync(`${path}.ts`) && readFileSync(`${path}.ts`, 'utf8') === module
     if (!isWritten) writeFileSync(`${path}.ts`, module)
