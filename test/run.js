@@ -23,7 +23,8 @@ const besideConsul = () =>
         .map(name => `dist/test/agent/interop/${name}`)
     : []
 const needsServer = file => file.endsWith('.live.test.js')
-const isQuick = file => !needsServer(file) && !file.endsWith('.sweep.test.js') && !file.includes('/tidy/')
+const isQuick = file =>
+  !needsServer(file) && !/\.(sweep\.test|long|bench)\.js$/.test(file) && !file.includes('/tidy/')
 
 /** One process for the quick tests of a folder. Tests of commands change the environment, so each file gets its own. */
 function batches(files) {
@@ -89,8 +90,10 @@ function count(files, {report, ended, seconds}) {
   const isFailed = counts.fail + counts.skip + counts.todo > 0
   const names = files.length > 1 ? `${files[0]} and ${files.length - 1} more` : files[0]
   console.log(`${isFailed ? 'FAILED' : 'ok'} ${names} (${counts.pass} passed, ${seconds.toFixed(1)} s)`)
-  if (!isFailed) return
   const lines = report.split('\n')
+  // The figures of a benchmark are its comments
+  if (files[0].endsWith('.bench.js')) console.log(lines.filter(line => /^\s*# /.test(line)).join('\n'))
+  if (!isFailed) return
   const shown = new Set(
     lines.flatMap((line, at) =>
       /^\s*not ok|# (SKIP|TODO)/.test(line) ? Array.from({length: FAILURE_LINES}, (_, i) => at + i) : [],

@@ -8,6 +8,9 @@ import {ROOT} from '../helpers/paths.js'
 const SCRIPT = join(ROOT, 'test/lab/lab.sh')
 const DIR = process.env['QUORATE_LAB_DIR'] ?? '/var/lib/quorate-lab'
 
+/** The files that all hosts have: a small Debian. `labScript('rootfs')` creates them. */
+export const ROOT_FILES = join(DIR, 'rootfs')
+
 /** The hosts and servers of a lab. */
 export interface LabOptions {
   readonly servers: number
@@ -16,6 +19,8 @@ export interface LabOptions {
   readonly restart?: 'on-failure' | 'always'
   /** Whether every server is a cluster of its own, for tests that need many hosts; false. */
   readonly apart?: boolean
+  /** Hosts without settings, unit and running server. The function adds files to the disk layer of the program. */
+  readonly bare?: (layer: string) => void
   /** Settings that override the usual ones, for all servers or by number (from 1). */
   readonly config?:
     Readonly<Record<string, unknown>> | ((server: number) => Readonly<Record<string, unknown>>)
@@ -107,9 +112,11 @@ export class Lab {
     const lab = new Lab(id, options.manager ?? 'runit', binary, keyDir, options.servers)
     try {
       await labScript('net-up', id)
+      options.bare?.(binaryLayer(DIR, binary))
       await Promise.all(lab.numbers.map(async i => lab.prepare(i, options)))
       for (let i = 0; i < lab.numbers.length; i += BOOTING_MAX)
         await Promise.all(lab.numbers.slice(i, i + BOOTING_MAX).map(async number => lab.boot(number)))
+      if (options.bare !== undefined) return lab
       if (options.apart === true) {
         for (const i of lab.numbers) await lab.leader([i])
         return lab
@@ -207,6 +214,9 @@ export class Lab {
       hosts: this.numbers.map(j => ({name: this.name(j), address: this.address(j)})),
       config: {...base, ...own},
     })
+    if (options.bare === undefined) return
+    await this.kill(i)
+    this.strip(i)
   }
 
   /** Powers a host on and waits for its sshd. */
