@@ -6,6 +6,7 @@
 #   npm run sweep fleets     100,000 clusters with a simulated history, diagnosed, planned and compared with the truth
 #   npm run sweep drills     every drill, repaired by the commands that doctor prints, and by recover; rollouts over ssh
 #   npm run sweep long       long runs with kills and partitions, and ten times the fuzzing
+#   npm run sweep handbook   the Consul handbook with quorate's agent, its container image, and public client libraries
 set -eu
 cd "$(dirname "$0")/.."
 node test/compile.js
@@ -32,9 +33,13 @@ part() {
     QUORATE_HISTORY_SECONDS=600 run dist/test/linearizability/history.live.test.js
     QUORATE_FUZZ=600 run $(find dist/test -name 'fuzz.sweep.test.js')
     ;;
-  *) echo "There is no sweep '$1'. Use crash, seeds, fleets, drills or long." >&2; exit 2 ;;
+  handbook)
+    test/libraries/install.sh
+    run dist/test/handbook/*.long.js dist/test/libraries/*.long.js
+    ;;
+  *) echo "There is no sweep '$1'. Use crash, seeds, fleets, drills, long or handbook." >&2; exit 2 ;;
   esac
 }
-[ $# -gt 0 ] || set -- crash seeds fleets drills long
+[ $# -gt 0 ] || set -- crash seeds fleets drills long handbook
 for name; do part "$name"; done
 exit $failed
