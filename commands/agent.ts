@@ -27,13 +27,9 @@ export default class Agent extends BaseCommand<AgentJson> {
   static override description =
     'Accepts the flags of `consul agent`, with one dash or two, and its config files in JSON and HCL. An unknown ' +
     'setting is an error that names the file and line. Listens on loopback by default.\n\n' +
-    'It registers services, runs their checks and answers DNS queries. It has no ACLs, TLS, Connect, prepared queries, ' +
-    'network coordinates or web UI, and no gRPC, UDP or Docker checks.\n\n' +
-    'DNS names are those of Consul, such as `web.service.consul`, `_web._tcp.service.consul` and `db1.node.consul`. ' +
-    'Unlike in Consul, names of other datacenters are not found and client subnets (EDNS) are ignored. The answers are ' +
-    'only aliases and records of the requested type. An empty response always has an SOA record. Of dns_config, the ' +
-    'agent uses allow_stale, enable_truncate, node_ttl, only_passing, recursor_timeout, service_ttl and ' +
-    'udp_answer_limit.\n\n' +
+    'It registers services, runs their checks and answers DNS queries for names such as `web.service.consul` and ' +
+    '`db1.node.consul`. It has no ACLs, TLS or Connect. man 7 quorate-compatibility lists all that it does and does not ' +
+    'do, and how to run it in a container.\n\n' +
     'retry_join takes addresses, names with one or more addresses, and providers such as ' +
     '`provider=aws tag_key=consul tag_value=server`. See man 7 quorate-inventory.\n\n' +
     'SIGHUP reloads the config files and applies services, checks, dns_config, domain, recursors, log_level, node_meta, ' +

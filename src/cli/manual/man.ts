@@ -228,6 +228,7 @@ export function mainPage(
       ['quorate-recovery', 7],
       ['quorate-tour', 7],
       ['quorate-rollouts', 7],
+      ['quorate-compatibility', 7],
       ['quorate-inventory', 7],
       ['quorate-findings', 7],
       ['quorate-errors', 7],

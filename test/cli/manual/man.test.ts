@@ -10,6 +10,7 @@ import {ROOT} from '../../helpers/paths.js'
 
 const manDir = join(ROOT, 'man')
 const handwritten = [
+  'quorate-compatibility.7',
   'quorate-glossary.7',
   'quorate-inventory.7',
   'quorate-recovery.7',
