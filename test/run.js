@@ -50,10 +50,24 @@ function ownNetwork() {
   }
 }
 
+/** For a test that searches this machine for servers, and must not find those of other tests. */
+const OWN_PROCESSES = [
+  'unshare',
+  '--pid',
+  '--fork',
+  '--kill-child',
+  '--mount-proc',
+  'sh',
+  '-c',
+  '"$@"; exit',
+  'sh',
+]
+
 /** Runs files in one process. Returns its report, and whether the process ended well and in time. */
 function run(files, prefix) {
   const script = files.length > 1 ? ['test/batch.js', ...files] : files
-  const [program, ...argv] = [...prefix, process.execPath, '--enable-source-maps', ...script]
+  const apart = files[0].includes('/observe/containers.') ? OWN_PROCESSES : []
+  const [program, ...argv] = [...prefix, ...apart, process.execPath, '--enable-source-maps', ...script]
   const child = spawn(program, argv, {
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: true,
