@@ -30,7 +30,7 @@ for (const {how, groups} of orders)
           t.equal(readFileSync(lab.data(i, 'raft', 'peers.json'), 'utf8').trim(), 'null')
       const before = await doctor(operator)
       // From 0.7 on, the last two servers can both leave before one has committed the removal of the other.
-      const signs = ['LAST_LEAVER_ALONE', 'PEER_SET_EMPTY', 'TRANSIENT_LOSS']
+      const signs = ['LAST_LEAVER_ALONE', 'PEER_SET_EMPTY', 'TRANSIENT_LOSS', 'PEER_SETS_DIFFER']
       t.ok(
         signs.some(code => before.codes.has(code)),
         before.text,

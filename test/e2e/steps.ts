@@ -84,5 +84,5 @@ export function gone(operator: Operator, ...servers: readonly number[]): readonl
 /** Asserts that quorate ended with exit status 0, and shows its output if it did not. */
 export function endedWell(t: Test, {exitCode, stdout, stderr}: Ended): void {
   if (exitCode === 0) t.pass('quorate ends with exit status 0')
-  else t.fail(`quorate ended with exit status ${String(exitCode)}`, {stdout, stderr})
+  else t.fail(`quorate ended with exit status ${String(exitCode)}`, {stderr, stdout})
 }

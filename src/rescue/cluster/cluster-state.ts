@@ -10,7 +10,7 @@ import {withGossipAddresses} from './host-addresses.js'
 import type {LeaderState} from './leader.js'
 import {findLeader} from './leader.js'
 import type {BestPeerSet} from './peer-set.js'
-import {bestPeerSet} from './peer-set.js'
+import {bestPeerSet, canOneWin} from './peer-set.js'
 import type {ServerState} from './server-state.js'
 import {buildServerState, matchesPeer} from './server-state.js'
 import type {Side} from './sides.js'
@@ -159,4 +159,17 @@ export function peerName(cluster: ClusterState, peer: Server): string {
     if (member !== undefined) return member.name
   }
   return peer.address
+}
+
+/** Whether all voters are there and still cannot elect a leader, because they never learned that others were removed. */
+export function countsRemovedVoters(cluster: ClusterState): boolean {
+  const there = cluster.voters.flatMap(({status, server}) =>
+    status === 'up' || status === 'startable' ? (server ?? []) : [],
+  )
+  return (
+    cluster.leader.exists !== 'yes' &&
+    there.length > 0 &&
+    there.length === cluster.voters.length &&
+    !canOneWin(there)
+  )
 }

@@ -53,6 +53,19 @@ export function canElectItself({legacy, observed}: ServerState): YesNoUnknown {
   return toYesNoUnknown(config && (config.bootstrap === true || config.bootstrapExpect === 1))
 }
 
+/**
+ * False if none of these servers can win an election with only their votes. A candidate counts by its own peer set, which can
+ * be older and larger than that of the cluster.
+ */
+export function canOneWin(servers: readonly ServerState[]): boolean {
+  return servers.some(candidate => {
+    const own = effectivePeerSet(candidate)
+    if (own === undefined) return true
+    const votes = voters(own).filter(peer => servers.some(server => isAmong(server, [peer]) !== 'no'))
+    return votes.length >= quorumSize(voters(own).length)
+  })
+}
+
 /** Servers with the same peer set. */
 interface PeerSetGroup {
   readonly configuration: Configuration

@@ -4,6 +4,7 @@ import type {Hint} from '../../common/hint.js'
 import {compareNames, listNames} from '../../common/text.js'
 import {isSameAddress} from '../../formats/address-bytes.js'
 import {apiAccessHint, apiProblem} from '../cluster/api-access.js'
+import {countsRemovedVoters} from '../cluster/cluster-state.js'
 import {findOtherKeys} from '../cluster/gossip-keys.js'
 import {unansweredText} from '../cluster/leader.js'
 import {canRunTogether, groupByLineage} from '../cluster/lineages.js'
@@ -337,7 +338,7 @@ function quorumWithoutLeader(
       voters(before).some(({id}) => id === server.peer?.id),
   )
   const all = voters(before).length
-  if (!hasQuorum(all, usable.length)) return undefined
+  if (!hasQuorum(all, usable.length) || countsRemovedVoters(cluster.state)) return undefined
   const silent = usable.filter(server => !up.includes(server)).map(({host}) => host)
   const moved = usable
     .filter(

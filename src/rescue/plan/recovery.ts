@@ -30,6 +30,7 @@ import type {Refusal} from './select.js'
 import {isRefusal, refuse, select, selectLog, targetName} from './select.js'
 import type {PlannerServer, PlannerCluster} from './planner-cluster.js'
 import {hasUnreadLog, withOnlyPeers} from './planner-cluster.js'
+import {findEarlierLeavers} from './start.js'
 import {chooseStrategy, knownCommitIndex} from './strategy.js'
 import type {RankedSurvivor} from './survivors.js'
 import {survivorLog, knownTerms, rankSurvivors} from './survivors.js'
@@ -176,6 +177,12 @@ function decide(
       .filter(server => !survivors.includes(server))
       .map(server => ({target: {peer: server.peer, server}, rejoins: true, why: strategy.why})),
     ...empty.map(server => ({target: {peer: server.peer, server}, rejoins: true, why: 'it has no log'})),
+    ...findEarlierLeavers(cluster, before.configuration, related, intent)
+      .filter(
+        server =>
+          intent.keep.length === 0 && inLineage(server) && ![...related, ...declared.kept].includes(server),
+      )
+      .map(server => ({target: {peer: server.peer, server}, rejoins: true, why: 'it left earlier'})),
     ...unrelated.map(server => ({
       target: {peer: server.peer, server},
       rejoins: true,
@@ -251,8 +258,13 @@ function comparedIds(
     if (server?.end === undefined || server.empty || compareLogEnds(server.end, best.end) > 0) return []
     return isRelated(best.server, server) ? [server] : []
   })
-  const all = [...ranked.map(survivor => survivor.server), ...excluded].filter(({certain}) => certain)
-  return new Set(all.flatMap(server => (server.peer === undefined ? [] : [String(server.peer.id)])))
+  const all = [...ranked.map(survivor => survivor.server), ...excluded]
+  // A server that was removed still counts in the peer set before that
+  return new Set(
+    all.flatMap(({peer, certain, state}) =>
+      peer === undefined ? (state.nodeId ?? []) : certain ? String(peer.id) : [],
+    ),
+  )
 }
 
 function stateData({

@@ -8,6 +8,7 @@ import {hasQuorum, quorumSize} from '../../common/quorum.js'
 import {isAbsent, valueOf} from '../../common/reading.js'
 import {isSameAddress} from '../../formats/address-bytes.js'
 import {groupByLineage} from '../cluster/lineages.js'
+import {canOneWin} from '../cluster/peer-set.js'
 import {neededRepair} from '../cluster/start-failure.js'
 import {assemblePlan} from './assemble.js'
 import type {PlanRequest} from './context.js'
@@ -118,6 +119,7 @@ export function findStoppedQuorum(
   const startable = votersFound.filter(server => isOnlyStopped(server, before))
   if (startable.length === 0 || !hasQuorum(voters(before).length, up.length + startable.length))
     return undefined
+  if (!canOneWin([...up, ...startable].map(({state}) => state))) return undefined
   const [lineage, ...others] = groupByLineage([...up, ...startable])
   if (lineage === undefined) return undefined
   // A log that was not read is in no lineage.
@@ -251,7 +253,7 @@ const earlierLeaversText = (left: readonly PlannerServer[]): string =>
  * gracefully, the peer sets of the last ones lack those that left first. If a startable server did not leave, there
  * are none: a server outside the peer set may have been removed for good.
  */
-function findEarlierLeavers(
+export function findEarlierLeavers(
   cluster: PlannerCluster,
   before: Configuration,
   startable: readonly PlannerServer[],

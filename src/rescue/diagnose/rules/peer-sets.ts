@@ -1,5 +1,6 @@
 import type {Configuration} from '../../../common/configuration.js'
 import {valueOf} from '../../../common/reading.js'
+import {countsRemovedVoters} from '../../cluster/cluster-state.js'
 import {findLogLines, serversOf} from '../../cluster/log-lines.js'
 import {canElectItself, effectivePeerSet, groupByPeerSet} from '../../cluster/peer-set.js'
 import type {ServerState} from '../../cluster/server-state.js'
@@ -15,6 +16,14 @@ function peerSetText({servers, index}: Configuration): string {
     suffrage === 'nonvoter' ? `${address} (nonvoter)` : address,
   )
   return `${peers.join(', ')}${index === undefined ? '' : `, set at index ${index}`}`
+}
+
+const SAME_PEER_SET: ProblemFix = {
+  risk: 'availability',
+  title:
+    'Give all servers the same peer set. A start is not enough: the voters wait for servers that were removed.',
+  detail: 'The best log is kept.',
+  commands: [{run: ['peers', 'fix']}],
 }
 
 const peerSetEvidence = ({peerSet, peerSetSource}: ServerState): readonly Evidence[] =>
@@ -53,7 +62,9 @@ const peerSetsDiffer: Rule<'PEER_SETS_DIFFER'> = {
       }))
       .filter(group => group.reportedBy.length > 0)
     if (groups.length < 2 && lines.length === 0) return []
+    const isStuck = countsRemovedVoters(cluster)
     const isOld =
+      !isStuck &&
       best !== undefined &&
       groups.every(
         ({configuration, reportedBy}) =>
@@ -86,6 +97,7 @@ const peerSetsDiffer: Rule<'PEER_SETS_DIFFER'> = {
             detail: 'This changes nothing.',
             commands: [{run: ['peers', 'list']}],
           },
+          ...(isStuck ? [SAME_PEER_SET] : []),
         ],
         causes: isOld ? [] : ['NO_LEADER'],
       },

@@ -3,7 +3,7 @@ import {commitsKept, hasQuorum} from '../../../common/quorum.js'
 import {valueOf} from '../../../common/reading.js'
 import {compareNames} from '../../../common/text.js'
 import type {ClusterState, VoterCounts, VoterState} from '../../cluster/cluster-state.js'
-import {gossipViews, voterName} from '../../cluster/cluster-state.js'
+import {countsRemovedVoters, gossipViews, voterName} from '../../cluster/cluster-state.js'
 import {isMember} from '../../cluster/gossip-member.js'
 import type {FoundLogLine} from '../../cluster/log-lines.js'
 import {findLogLines} from '../../cluster/log-lines.js'
@@ -160,7 +160,7 @@ const transientLoss: Rule<'TRANSIENT_LOSS'> = {
     if (hasQuorum(counts.total, counts.up)) return disconnectedVoters(cluster, counts)
     if (!hasQuorum(counts.total, counts.up + counts.startable)) return []
     const stopped = votersWith(cluster, 'startable')
-    if (!isStartSafe(cluster)) return []
+    if (!isStartSafe(cluster) || countsRemovedVoters(cluster)) return []
     // The only server of an old cluster does not elect itself just because it is started.
     const [only] = stopped
     if (counts.total === 1 && only?.server !== undefined && canElectItself(only.server) !== 'yes') return []
