@@ -8,6 +8,7 @@ import {leavesOnStop} from '../cluster/leave-on-stop.js'
 import {canRunTogether} from '../cluster/lineages.js'
 import type {ServerState} from '../cluster/server-state.js'
 import {findUnseenServers} from '../cluster/unseen-servers.js'
+import {canEmptyVotersMislead} from '../cluster/empty-voters.js'
 
 /** A command that runs `argv` as root on the host of a server, with the login that quorate used. */
 export function onHost(server: ServerObservation, ...argv: readonly string[]): ShownCommand {
@@ -36,6 +37,7 @@ export function isStartSafe(
   const together = new Set([...serving.flatMap(({server}) => server ?? []), ...stopped])
   const before = peerSet?.configuration ?? {servers: []}
   if (leader.exists !== 'yes' && findUnseenServers(servers, [...together], before).length > 0) return false
+  if (leader.exists !== 'yes' && canEmptyVotersMislead(servers, [...together], before)) return false
   return canRunTogether([...together], leader.exists === 'yes' ? [] : servers) === 'yes'
 }
 

@@ -5,6 +5,7 @@ import {compareNames, listNames} from '../../common/text.js'
 import {isSameAddress} from '../../formats/address-bytes.js'
 import {apiAccessHint, apiProblem} from '../cluster/api-access.js'
 import {countsRemovedVoters} from '../cluster/cluster-state.js'
+import {canEmptyVotersMislead} from '../cluster/empty-voters.js'
 import {findOtherKeys} from '../cluster/gossip-keys.js'
 import {unansweredText} from '../cluster/leader.js'
 import {canRunTogether, groupByLineage} from '../cluster/lineages.js'
@@ -292,7 +293,8 @@ function planWithoutLeader(request: PlanRequest): PlanResult {
       server =>
         server.reached && !server.empty && !leaveOut.has(server.host) && !serving.includes(server.state),
     )
-    if (found !== undefined && together !== 'no' && !lackCommits(before, found, others))
+    const canStart = together !== 'no' && !canEmptyVotersMislead(cluster.state.servers, serving, before)
+    if (found !== undefined && canStart && !lackCommits(before, found, others))
       return planStart(request, before, {...found, proven: found.proven && together === 'yes', unread})
   }
   const otherCause =
