@@ -157,11 +157,7 @@ export function buildServerState(server: ServerObservation): ServerState {
   const running = runningOf(server)
   const disk = raftStateOnDisk(server)
   const current = running === 'no' ? disk : currentRaftState(server)
-  const hasData: YesNoUnknown = current.empty
-    ? 'no'
-    : current.end !== undefined || hasSomeData(server)
-      ? 'yes'
-      : 'unknown'
+  const hasData = hasDataOf(server, running, current)
   const startFailure = running === 'yes' ? undefined : startFailureOf(server)
   const self = valueOf(server.api.self)
   const config = valueOf(server.config)
@@ -211,6 +207,13 @@ function committedUpTo(server: ServerObservation): number {
     raft?.snapshotIndex ?? 0,
     snapshot?.index ?? 0,
   )
+}
+
+function hasDataOf(server: ServerObservation, running: YesNoUnknown, current: RaftState): YesNoUnknown {
+  if (!current.empty) return current.end !== undefined || hasSomeData(server) ? 'yes' : 'unknown'
+  // Every server creates its log store when it starts. If the file is missing, only the server knows what it has.
+  const isFileGone = running === 'yes' && isAbsent(server.store)
+  return isFileGone && valueOf(server.api.self)?.raft === undefined ? 'unknown' : 'no'
 }
 
 /** Whether the part of its data that was read is not empty. */

@@ -9,6 +9,7 @@ import {canRunTogether} from '../cluster/lineages.js'
 import type {ServerState} from '../cluster/server-state.js'
 import {findUnseenServers} from '../cluster/unseen-servers.js'
 import {canEmptyVotersMislead} from '../cluster/empty-voters.js'
+import {hasDeletedStore} from '../cluster/deleted-store.js'
 
 /** A command that runs `argv` as root on the host of a server, with the login that quorate used. */
 export function onHost(server: ServerObservation, ...argv: readonly string[]): ShownCommand {
@@ -59,11 +60,11 @@ export function unblockCommands(server: ServerObservation, {path, text}: Trace):
 
 /**
  * The commands that stop a server by its service manager. There are none if such a stop makes the server leave the
- * cluster, or if its settings were not read and so do not rule that out.
+ * cluster, or if its settings were not read and so do not rule that out. There are none either if a stop loses its data.
  */
 export function stopCommands(server: ServerState): readonly ShownCommand[] {
   const service = valueOf(server.observed.service)
-  if (service === undefined || leavesOnStop(server) !== 'no') return []
+  if (service === undefined || leavesOnStop(server) !== 'no' || hasDeletedStore(server)) return []
   return SERVICE_MANAGERS[service.manager].stopCommands(service, (...argv) =>
     onHost(server.observed, ...argv),
   )

@@ -83,6 +83,8 @@ export interface ServerProcess {
   readonly dataDir: string | undefined
   /** Set if the process has a network of its own, as most containers have. */
   readonly ownNetwork?: boolean
+  /** Set if the log store that the process has open was deleted. */
+  readonly storeDeleted?: boolean
 }
 
 export interface DataDisk {

@@ -5,6 +5,7 @@ import {compareNames, listNames} from '../../common/text.js'
 import {isSameAddress} from '../../formats/address-bytes.js'
 import {apiAccessHint, apiProblem} from '../cluster/api-access.js'
 import {countsRemovedVoters} from '../cluster/cluster-state.js'
+import {hasDeletedStore} from '../cluster/deleted-store.js'
 import {canEmptyVotersMislead} from '../cluster/empty-voters.js'
 import {findOtherKeys} from '../cluster/gossip-keys.js'
 import {unansweredText} from '../cluster/leader.js'
@@ -64,12 +65,29 @@ export function planPeersFix(
     // If every peers.json is empty, only old log entries may name the server. The recovery reads them.
     if (cluster.leader.exists === 'yes' || !cluster.servers.some(server => server.legacy)) return known
   }
+  const deleted = checkDeletedStores(cluster)
+  if (deleted !== undefined) return deleted
   if (cluster.state.sides.length > 1) return repeatChoices(planKeepSide(request), cluster, intent)
   const removed = selectAll(cluster, [...intent.remove, ...intent.declaredDead])
   const unclear = checkLeaderKnown(cluster, isRefusal(removed) ? [] : removed, context)
   if (unclear !== undefined) return repeatChoices(unclear, cluster, intent)
   const result = cluster.leader.exists === 'yes' ? planWithLeader(request) : planWithoutLeader(request)
   return repeatChoices(result, cluster, intent)
+}
+
+/** Refuses if a running server may have the last copy of its data in a deleted file. No backup would include that file. */
+function checkDeletedStores({state, leader}: PlannerCluster): Refusal | undefined {
+  const found = state.servers.filter(hasDeletedStore)
+  if (found.length === 0 || (leader.exists === 'yes' && state.sides.length < 2)) return undefined
+  const names = listNames(found.map(({host}) => host))
+  return refuse(
+    'OTHER_CAUSE',
+    `The log store of ${names} is no longer in the data directory. A stop would lose its data.`,
+    [
+      ...found.map(server => ({why: `Save the keys of ${server.host} in a file`, ...exportCommand(server)})),
+      {why: `If possible, bring the other servers back. Otherwise stop ${names}, and run the command again`},
+    ],
+  )
 }
 
 /** Makes the plans for one intent from later observations. */

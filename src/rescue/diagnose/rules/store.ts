@@ -4,6 +4,8 @@ import type {ClusterState} from '../../cluster/cluster-state.js'
 import type {ServerState} from '../../cluster/server-state.js'
 import type {FoundLogLine} from '../../cluster/log-lines.js'
 import {findLogLines} from '../../cluster/log-lines.js'
+import {hasDeletedStore} from '../../cluster/deleted-store.js'
+import {exportCommand} from '../../plan/keep-side.js'
 import {onHost, startCommands} from '../commands.js'
 import {evidenceOf, logLineEvidence, readingEvidence} from '../evidence.js'
 import type {Evidence} from '../finding.js'
@@ -341,7 +343,42 @@ const otherDataDir: Rule<'OTHER_DATA_DIR'> = {
     }),
 }
 
+const storeDeleted: Rule<'STORE_DELETED'> = {
+  code: 'STORE_DELETED',
+  means:
+    'The log store of a running server was deleted, replaced or moved away. The server loses its data when it stops.',
+  severity: 'fatal',
+  check: ({servers, leader}) =>
+    servers.filter(hasDeletedStore).map(server => ({
+      on: server,
+      summary: (names, many) =>
+        `${names} ${many ? 'run' : 'runs'} on a log store that is no longer in the data directory.`,
+      explanation:
+        'The process still has the file open. After a stop, it has only what is in the data directory.',
+      evidence: [
+        readingEvidence(server.observed.store, ({lastIndex}) => `another file, last index ${lastIndex}`),
+      ],
+      fixes: [
+        {
+          risk: 'nothing',
+          title: names => `Do not stop ${names} yet. Save the data first.`,
+          ...(leader.exists === 'yes'
+            ? {
+                detail: 'After a restart, a server gets its data back only if the others keep a leader.',
+                commands: [{run: ['backup']}],
+              }
+            : {
+                detail: 'Keep the output in a file. It has the keys, but no services or ACLs.',
+                commands: [exportCommand(server)],
+              }),
+        },
+      ],
+      causes: ['PEERS_INFO_MISSING'],
+    })),
+}
+
 export const storeRules = [
+  storeDeleted,
   storeCorrupt,
   storePermissions,
   snapshotCorrupt,

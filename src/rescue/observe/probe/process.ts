@@ -122,6 +122,7 @@ function readProcess(
     state: /^State:\s+(\S)/m.exec(status)?.[1] ?? '?',
     dataDir: part('data') || absolute(flagValue(onHost, 'data-dir'), workingDir),
     ...(part('net') === '' ? {} : {ownNetwork: true}),
+    ...(isStoreDeleted(part('fd')) ? {storeDeleted: true} : {}),
     workingDir,
     isContained: parts.has('paths'),
     hostPaths,
@@ -170,6 +171,12 @@ function startedAt(stat: string, times: HostTimes): number | undefined {
   if (!Number.isFinite(ticks) || times.nowSeconds === undefined || times.uptimeSeconds === undefined)
     return undefined
   return Math.round((times.nowSeconds - times.uptimeSeconds + ticks / TICKS_PER_SECOND) * 1000)
+}
+
+/** Whether a listing of /proc/PID/fd has a log store, and only deleted ones. */
+export function isStoreDeleted(listing: string): boolean {
+  const stores = listing.match(/\/(?:raft|wal-meta)\.db(?: \(deleted\))?$/gm) ?? []
+  return stores.length > 0 && stores.every(name => name.endsWith('(deleted)'))
 }
 
 function socketsOf(listing: string): ReadonlySet<number> {

@@ -271,9 +271,10 @@ function readProcessList(
   if (section.status !== 0)
     return unread('denied', source, 'This login cannot see the processes of other users (hidepid).')
   const shown = processes.map(
-    ({pid, ppid, user, argv, executable, startedAtMs, state, dataDir, ownNetwork}) => ({
+    ({pid, ppid, user, argv, executable, startedAtMs, state, dataDir, ownNetwork, storeDeleted}) => ({
       ...{pid, ppid, user, argv, executable, startedAtMs, state},
       ...(ownNetwork === undefined ? {} : {ownNetwork}),
+      ...(storeDeleted === undefined ? {} : {storeDeleted}),
       // The settings are those of the main process, because they come from its command line
       dataDir: dataDir ?? (pid === main?.pid ? configuredDataDir : undefined),
     }),

@@ -594,6 +594,18 @@ export const hostCases = {
       'it was full once, and runs again': led({a: {disk: disk({}), serverLog: serverLog('disk-full')}}),
     },
   },
+  STORE_DELETED: {
+    fires: {
+      'the open file was deleted': led({c: {processes: [processOf({storeDeleted: true})]}}),
+      'the file was moved away': led({c: {store: missing('c', 'absent')}}),
+    },
+    silent: {
+      'the file was not read': led({c: {store: missing('c', 'denied')}}),
+      'another directory was read': led({
+        c: {store: missing('c', 'absent'), processes: [processOf({dataDir: '/srv'})]},
+      }),
+    },
+  },
   OTHER_DATA_DIR: {
     fires: {'the process has another': led({a: {processes: [processOf({dataDir: '/srv/consul'})]}})},
     silent: {
