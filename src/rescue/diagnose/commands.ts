@@ -8,7 +8,7 @@ import {leavesOnStop} from '../cluster/leave-on-stop.js'
 import {canRunTogether} from '../cluster/lineages.js'
 import type {ServerState} from '../cluster/server-state.js'
 import {findUnseenServers} from '../cluster/unseen-servers.js'
-import {canEmptyVotersMislead} from '../cluster/empty-voters.js'
+import {canEmptyVotersMislead, mayBeOutvoted} from '../cluster/empty-voters.js'
 import {hasDeletedStore} from '../cluster/deleted-store.js'
 
 /** A command that runs `argv` as root on the host of a server, with the login that quorate used. */
@@ -39,6 +39,7 @@ export function isStartSafe(
   const before = peerSet?.configuration ?? {servers: []}
   if (leader.exists !== 'yes' && findUnseenServers(servers, [...together], before).length > 0) return false
   if (leader.exists !== 'yes' && canEmptyVotersMislead(servers, [...together], before)) return false
+  if ([...together].some(server => mayBeOutvoted(server, servers))) return false
   return canRunTogether([...together], leader.exists === 'yes' ? [] : servers) === 'yes'
 }
 

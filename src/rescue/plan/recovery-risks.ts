@@ -39,6 +39,15 @@ export function unreadLogRisk(names: readonly string[]): OpenRisk {
   }
 }
 
+/** The risk that a start replaces committed entries, because an empty server elected a leader without them. */
+export function outvotedRisk({host}: PlannerServer): OpenRisk {
+  return {
+    code: 'DIVERGED_LOGS',
+    text: `The leader discards entries that only ${host} has. They can be acknowledged writes, because a voter was rebuilt since. Copy the data directory of ${host} first.`,
+    mustAccept: true,
+  }
+}
+
 /** The risks that stay open in a recovery. */
 export function recoveryRisks(parts: {
   readonly decision: RecoveryDecision

@@ -7,6 +7,7 @@ import type {PeersFixIntent, Phase, PlanResult} from './plan.js'
 import {hasQuorum, quorumSize} from '../../common/quorum.js'
 import {isAbsent, valueOf} from '../../common/reading.js'
 import {isSameAddress} from '../../formats/address-bytes.js'
+import {mayBeOutvoted} from '../cluster/empty-voters.js'
 import {groupByLineage} from '../cluster/lineages.js'
 import {canOneWin} from '../cluster/peer-set.js'
 import {neededRepair} from '../cluster/start-failure.js'
@@ -22,7 +23,7 @@ import type {Refusal} from './select.js'
 import {isRefusal, refuse, sameTarget, targetName} from './select.js'
 import type {PlannerServer, PlannerCluster} from './planner-cluster.js'
 import {PhaseList, awaitStep, lockPhase, unlockPhase} from './steps.js'
-import {lineageRisk, unreadLogRisk} from './recovery-risks.js'
+import {lineageRisk, outvotedRisk, unreadLogRisk} from './recovery-risks.js'
 import {
   LEADER_WITHIN_MS,
   VERIFIED_WITHIN_MS,
@@ -215,6 +216,7 @@ export function planStart(request: PlanRequest, before: Configuration, found: St
   const risks = [
     ...(found.proven ? [] : [lineageRisk(serving)]),
     ...(found.unread.length === 0 ? [] : [unreadLogRisk(found.unread.map(({host}) => host))]),
+    ...serving.filter(({state}) => mayBeOutvoted(state, cluster.state.servers)).map(outvotedRisk),
     ...unseenServersRisk(cluster, found.startable, before),
   ]
   const isCertain = risks.length === 0

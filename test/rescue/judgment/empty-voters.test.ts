@@ -1,6 +1,6 @@
 import t from 'tap'
-import {end, liveConsul, peerSet, silent, stoppedConsul} from '../../helpers/fleet.js'
-import {plan, planned, refusedWith, stepsOf} from '../plan/planning.js'
+import {end, idOf, liveConsul, peerSet, silent, stoppedConsul} from '../../helpers/fleet.js'
+import {plan, planned, refusedWith, stepsOf, withLog} from '../plan/planning.js'
 import {adviceText} from './advice.js'
 
 const configuration = peerSet(['a', 'b', 'c'], 1)
@@ -24,3 +24,24 @@ t.test('S31: a start is enough if the empty voter is stopped, or if no log is be
   t.equal(refusedWith(plan([stopped('a', 70), off, stopped('c', 60)])), 'plan start')
   t.equal(refusedWith(plan([stopped('a', 70), empty, stopped('c', 70)])), 'plan start')
 })
+
+t.test(
+  'a start is not called harmless if a rebuilt voter can have elected a leader without the latest writes',
+  async t => {
+    const servers = (nodeId: string) => [
+      withLog(stopped('a', 70), 70, 2, [
+        [60, 2],
+        [63, 2],
+      ]),
+      withLog(stoppedConsul('b', {configuration, facts: {nodeId}}), 63, 3, [[60, 2]]),
+      withLog(stopped('c', 63), 63, 3, [[60, 2]]),
+    ]
+    t.match(planned(plan(servers(idOf('x')))), {data: {lost: 'unknown'}, risks: [{code: 'DIVERGED_LOGS'}]})
+    t.notMatch(adviceText(servers(idOf('x'))), /systemctl start/)
+    t.equal(
+      planned(plan(servers(idOf('b')))).data.lost,
+      'nothing',
+      'without a rebuilt voter, they were not committed',
+    )
+  },
+)

@@ -15,6 +15,7 @@ import {evidenceOf, logLineEvidence, readingEvidence} from '../evidence.js'
 import type {Problem, ProblemFix, Rule} from '../rule.js'
 import {listServers} from '../text.js'
 import {exportCommand} from '../../plan/keep-side.js'
+import {mayBeOutvoted} from '../../cluster/empty-voters.js'
 
 /** A follower may be this many entries behind. On a busy cluster, a few hundred are normal. */
 const LAG_MAX_ENTRIES = 1000
@@ -198,6 +199,16 @@ const divergedLogs: Rule<'DIVERGED_LOGS'> = {
         ? 'The leader replaces entries that were not committed.'
         : 'At most one of the logs has only committed entries. peers.json recovery commits every entry that it finds, so include only one side. The other side must rejoin without its log.',
       evidence: [endEvidence(server)],
+      fixes: mayBeOutvoted(server, cluster.servers)
+        ? [
+            {
+              risk: 'nothing',
+              title: names => `Copy the data directory of ${names} before any server starts.`,
+              detail:
+                'A voter was rebuilt, so this can be the last copy of acknowledged writes. A leader discards them.',
+            },
+          ]
+        : [],
     }))
   },
 }
