@@ -11,6 +11,7 @@ import type {LeaderState} from './leader.js'
 import {findLeader} from './leader.js'
 import type {BestPeerSet} from './peer-set.js'
 import {bestPeerSet, canOneWin} from './peer-set.js'
+import {bestPeerSet, effectivePeerSet} from './peer-set.js'
 import type {ServerState} from './server-state.js'
 import {buildServerState, matchesPeer} from './server-state.js'
 import type {Side} from './sides.js'
@@ -105,12 +106,17 @@ function withoutQuorum(
   servers: readonly ServerState[],
 ): LeaderState {
   if (leader.exists !== 'unknown' || leader.address !== undefined) return leader
-  const all = voters(configuration)
-  const others = all.filter(peer => {
-    const server = findServer(servers, peer)?.server
-    return server === undefined || !leader.serversWithoutLeader.includes(server)
-  })
-  return hasQuorum(all.length, others.length) ? leader : {...leader, exists: 'no', doubt: ''}
+  const mayHaveLeader = (peerSet: Configuration): boolean => {
+    const all = voters(peerSet)
+    const others = all.filter(peer => {
+      const server = findServer(servers, peer)?.server
+      return server === undefined || !leader.serversWithoutLeader.includes(server)
+    })
+    return hasQuorum(all.length, others.length)
+  }
+  // A server counts votes by its own peer set.
+  const ownSets = leader.unanswered.flatMap(server => effectivePeerSet(server) ?? [])
+  return [configuration, ...ownSets].some(mayHaveLeader) ? leader : {...leader, exists: 'no', doubt: ''}
 }
 
 /** If the product of a server was not read, it is the product of the cluster. */

@@ -8,6 +8,7 @@ import type {SourcedTime} from '../cluster/leaderless-since.js'
 import {leaderlessSince} from '../cluster/leaderless-since.js'
 import {noLogsText} from '../cluster/log-text.js'
 import {serversOfOtherCluster} from '../cluster/other-cluster.js'
+import {mayLeadAnother} from '../cluster/sides.js'
 import type {FleetObservation} from '../observe/observation.js'
 import {uncomparedDataText} from './contents.js'
 import type {Finding} from './finding.js'
@@ -120,6 +121,11 @@ function otherClusterText({servers, leader}: ClusterState): string {
   return `${listServers(others)} ${others.length === 1 ? 'belongs' : 'belong'} to another cluster than the leader, and ${others.length === 1 ? 'is' : 'are'} not counted. `
 }
 
+function hiddenLeaderText({servers, leader}: ClusterState): string {
+  const hidden = mayLeadAnother(servers, leader).map(({host}) => host)
+  return hidden.length === 0 ? '' : `${listServers(hidden)} may lead a second cluster with another peer set. `
+}
+
 /** A voter whose disk is full still answers, but the leader cannot count on it. */
 function fullDisksText({voters, leader, voterCounts}: ClusterState): string {
   const full = voters.flatMap(({server, status}) => {
@@ -184,7 +190,7 @@ function verdictText(cluster: ClusterState, verdict: Verdict): string {
     case 'healthy':
     case 'at-risk':
     case 'degraded':
-      return `${fullDisksText(cluster)}${otherClusterText(cluster)}${twoLeadersText(cluster)}${ledText(cluster)} ${uncomparedDataText(cluster)}`.trimEnd()
+      return `${fullDisksText(cluster)}${otherClusterText(cluster)}${twoLeadersText(cluster)}${hiddenLeaderText(cluster)}${ledText(cluster)} ${uncomparedDataText(cluster)}`.trimEnd()
     case 'quorum-lost':
       return counts === undefined
         ? `There is no leader. ${OUTAGE}`

@@ -1,9 +1,12 @@
 import {valueOf} from '../../../common/reading.js'
+import type {ClusterState} from '../../cluster/cluster-state.js'
 import type {ServerState} from '../../cluster/server-state.js'
+import {haveSeparated} from '../../cluster/lineages.js'
+import {mayLeadAnother} from '../../cluster/sides.js'
 import {isPaused} from '../../cluster/voter-status.js'
 import {restartCommands} from '../commands.js'
 import {evidenceOf, readingEvidence} from '../evidence.js'
-import type {Rule} from '../rule.js'
+import type {ProblemFix, Rule} from '../rule.js'
 
 /** Whether a server runs but answers nobody: its process is paused, or its API accepts requests and never answers. */
 function isHung(server: ServerState): boolean {
@@ -42,11 +45,30 @@ const serverHung: Rule<'SERVER_HUNG'> = {
     })),
 }
 
+/** Two clusters that meet get one leader and keep different data (S16). */
+function cutOffFix(
+  {servers, leader}: Pick<ClusterState, 'servers' | 'leader'>,
+  server: ServerState,
+): ProblemFix {
+  const isApart = leader.server !== undefined && haveSeparated([server, leader.server])
+  if (isApart || mayLeadAnother(servers, leader).includes(server))
+    return {
+      risk: 'nothing',
+      title: names => `Keep ${names} apart from the leader until you have compared their data.`,
+      detail: 'Each side can have writes that the other lacks.',
+    }
+  return {
+    risk: 'nothing',
+    title: 'Open the Raft and gossip ports between it and the leader, TCP and UDP, in both directions.',
+    detail: 'Nothing is lost.',
+  }
+}
+
 const serverCutOff: Rule<'SERVER_CUT_OFF'> = {
   code: 'SERVER_CUT_OFF',
   means: 'A voter runs but does not follow the leader. It does not count for the quorum.',
   severity: 'warning',
-  check: ({voters, leader, sides}) =>
+  check: ({voters, leader, sides, servers}) =>
     leader.exists !== 'yes' || sides.length > 1
       ? []
       : voters.flatMap(({server, status}) =>
@@ -66,14 +88,7 @@ const serverCutOff: Rule<'SERVER_CUT_OFF'> = {
                       `role ${server.role ?? '?'}, last contact ${valueOf(server.observed.api.self)?.raft?.lastContactMs ?? '?'} ms ago`,
                     ),
                   ],
-                  fixes: [
-                    {
-                      risk: 'nothing' as const,
-                      title:
-                        'Open the Raft and gossip ports between it and the leader, TCP and UDP, in both directions.',
-                      detail: 'Nothing is lost.',
-                    },
-                  ],
+                  fixes: [cutOffFix({servers, leader}, server)],
                 },
               ],
         ),
