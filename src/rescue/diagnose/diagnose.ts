@@ -171,11 +171,13 @@ function inconclusiveText(cluster: ClusterState): string {
   return `${partlyKnownText(voterCounts)} ${leader.doubt || 'It is unknown whether there is a leader.'}`
 }
 
-/** No answer does not mean dead: voters that quorate does not see can be a quorum. */
+/** No answer does not mean dead: voters that quorate does not see can be a quorum. Half are one after a single removal. */
 const elsewhereText = (counts: VoterCounts): string =>
   hasQuorum(counts.total, counts.unknown)
     ? ` The state of ${counts.unknown} voters is unknown. They are a quorum and may have a leader in another network partition.`
-    : ''
+    : counts.unknown * 2 === counts.total
+      ? ' Half of the voters are unknown. If their peer set has changed, they may have a leader.'
+      : ''
 
 const SENTENCE_MAX = 2000
 /** A server needs more than this for its next entries. */

@@ -1,5 +1,5 @@
 import t from 'tap'
-import {end, member, missing} from '../../helpers/fleet.js'
+import {end, member, missing, silent} from '../../helpers/fleet.js'
 import {survivors} from '../plan/planning.js'
 import {adviceText, doctor} from './advice.js'
 
@@ -16,4 +16,9 @@ t.test('S18: doctor does not advise to connect a server that may lead a second c
 
 t.test('S18: servers without a leader prove nothing about a server with another peer set', async t => {
   t.equal(doctor([...alone, ...survivors(['b', 'c'], abc)]).cluster.leader.exists, 'unknown')
+})
+
+t.test('if half of the voters do not answer, the verdict says that they may have a leader', async t => {
+  const servers = [...survivors(['a', 'b'], [...abc, 'd']), silent('c'), silent('d')]
+  t.match(doctor(servers).sentence, /may have a leader/)
 })
