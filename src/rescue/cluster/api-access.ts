@@ -8,9 +8,9 @@ import {isRunningButNotServing} from './server-state.js'
 export interface ApiProblem {
   /**
    * `certificate`: TLS fails. `https`: the port speaks HTTPS, and quorate used HTTP. `token`: access control refuses.
-   * `address`: no API answers at this address. `slow`: there was no answer in time.
+   * `address`: no API answers at this address. `slow`: there was no answer in time. `off`: its settings have no API.
    */
-  readonly kind: 'certificate' | 'https' | 'token' | 'address' | 'slow'
+  readonly kind: 'certificate' | 'https' | 'token' | 'address' | 'slow' | 'off'
   readonly reading: NotRead
 }
 
@@ -40,6 +40,9 @@ export function apiProblem(server: ServerState): ApiProblem | undefined {
   if (server.running === 'unknown' && unread.why === 'refused') return undefined
   // A server that names the leader is reached. Then only access control is of interest.
   if (api.leader.kind === 'read' && unread.why !== 'denied') return undefined
+  const {http = 0, https = -1} = valueOf(config)?.ports ?? {}
+  if (kind === 'address' && http < 0 && https <= 0)
+    return {kind: 'off', reading: {...unread, detail: 'the settings turn off HTTP and HTTPS'}}
   return {kind, reading: unread}
 }
 
@@ -62,6 +65,10 @@ export function apiAccessHint(kind: ApiProblem['kind'], command: readonly string
       return {
         why: 'Name the address of the API as the host sees it',
         run: [...command, '--http', 'HOST:PORT'],
+      }
+    case 'off':
+      return {
+        why: 'Set ports.http and restart the server. If the cluster does not work, a stop is enough for quorate to read its files',
       }
     case 'slow':
       return {why: 'Run the command again, because the server may only be slow', run: command}

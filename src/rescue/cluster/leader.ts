@@ -3,6 +3,7 @@ import {valueOf} from '../../common/reading.js'
 import {listNames} from '../../common/text.js'
 import {parseHostPort} from '../../formats/address.js'
 import {canonicalIp, isSameAddress} from '../../formats/address-bytes.js'
+import {apiProblem} from './api-access.js'
 import type {ServerState} from './server-state.js'
 import {isRunningButNotServing} from './server-state.js'
 import type {YesNoUnknown} from './yes-no-unknown.js'
@@ -124,8 +125,10 @@ export function findLeader(servers: readonly ServerState[]): LeaderState {
 /** Which servers did not say whether they know a leader, and why. */
 export function unansweredText(servers: readonly ServerState[]): string {
   const reasons = new Map<string, string[]>()
-  for (const {host, observed} of servers) {
-    const {leader} = observed.api
+  for (const server of servers) {
+    const {host, observed} = server
+    const problem = apiProblem(server)
+    const leader = problem?.kind === 'off' ? problem.reading : observed.api.leader
     const detail = leader.kind === 'unread' ? (leader.detail ?? leader.why.replaceAll('-', ' ')) : ''
     const reason = detail.replace(/\.$/, '')
     reasons.set(reason, [...(reasons.get(reason) ?? []), host])

@@ -12,7 +12,6 @@ import {unansweredText} from '../cluster/leader.js'
 import {canRunTogether, groupByLineage} from '../cluster/lineages.js'
 import type {FleetObservation} from '../observe/observation.js'
 import type {PeersFixIntent, PlanResult} from './plan.js'
-import {valueOf} from '../../common/reading.js'
 import {hasQuorum, quorumSize} from '../../common/quorum.js'
 import {unsupportedText} from '../../products/registry.js'
 import type {PlanContext, PlanRequest} from './context.js'
@@ -130,9 +129,7 @@ function checkLeaderKnown(
       `${listNames(names)} ${names.length === 1 ? 'refuses' : 'refuse'} to start, because ${names.length === 1 ? 'it was' : 'they were'} away for too long (server_rejoin_age_max). The peer set is not the cause.`,
       [{why: 'See how to move server_metadata.json away. The data stays', run: ['doctor']}],
     )
-  const off = open
-    .filter(({observed}) => (valueOf(observed.config)?.ports.http ?? 0) < 0)
-    .map(({host}) => host)
+  const off = open.filter(({state}) => apiProblem(state)?.kind === 'off').map(({host}) => host)
   if (off.length > 0)
     return refuse('LEADER_UNKNOWN', unansweredText(open.map(({state}) => state)), [
       {

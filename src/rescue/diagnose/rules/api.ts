@@ -8,6 +8,7 @@ const unknownFacts: Readonly<Record<ApiProblem['kind'], string>> = {
   certificate: 'It runs, but it is unknown whether it knows a leader.',
   https: 'It runs, but it is unknown whether it knows a leader.',
   address: 'It runs, but it is unknown whether it knows a leader.',
+  off: 'It runs, but it is unknown whether it knows a leader.',
   slow: 'It runs, but it is unknown whether it knows a leader. A server that hangs does not answer either.',
 }
 
@@ -31,9 +32,12 @@ const apiUnread: Rule<'API_UNREAD'> = {
           evidence: [readingEvidence(reading)],
           fixes: [
             {
-              risk: 'nothing',
+              risk: kind === 'off' ? 'availability' : 'nothing',
               title: `${hint.why}.`,
-              detail: 'This changes nothing on the hosts.',
+              detail:
+                kind === 'off'
+                  ? 'The server does not vote while it is stopped.'
+                  : 'This changes nothing on the hosts.',
               commands: 'run' in hint ? [{run: hint.run}] : 'shell' in hint ? [{shell: hint.shell}] : [],
             },
           ],
