@@ -1,5 +1,6 @@
 import type {Clock} from '../../common/clock.js'
-import {valueOf} from '../../common/reading.js'
+import type {ClusterState} from '../cluster/cluster-state.js'
+import {buildClusterState} from '../cluster/cluster-state.js'
 import type {FleetObservation} from '../observe/observation.js'
 import type {Plan} from '../plan/plan.js'
 import {expectedCluster} from '../verify/expectation.js'
@@ -54,13 +55,14 @@ export async function verifyWithin(
 ): Promise<Verification> {
   const beganAtMs = deps.clock.nowMs()
   const expected = expectedCluster(plan, options.rejoined)
-  const samples: FleetObservation[] = []
+  const samples: ClusterState[] = []
   const writes: WriteTest[] = []
   for (;;) {
-    const sample = await deps.observe()
+    const sample = buildClusterState(await deps.observe())
     samples.push(sample)
     if (samples.length > SAMPLES_MAX) samples.shift()
-    if (hasLeader(sample) && writes.at(-1)?.result !== 'ok') writes.push(await deps.tryWrite(plan))
+    if (sample.leader.address !== undefined && writes.at(-1)?.result !== 'ok')
+      writes.push(await deps.tryWrite(plan))
     const verification = verifyCluster(expected, samples, {
       startedAtMs: options.startedAtMs ?? beganAtMs,
       nowMs: deps.clock.nowMs(),
@@ -75,7 +77,3 @@ export async function verifyWithin(
     await deps.clock.sleep(Math.min(options.everyMs, remainingMs))
   }
 }
-
-/** Whether any server knows a leader. */
-const hasLeader = (sample: FleetObservation): boolean =>
-  sample.servers.some(server => (valueOf(server.api.leader) ?? '') !== '')

@@ -10,8 +10,7 @@ import {withGossipAddresses} from './host-addresses.js'
 import type {LeaderState} from './leader.js'
 import {findLeader} from './leader.js'
 import type {BestPeerSet} from './peer-set.js'
-import {bestPeerSet, canOneWin} from './peer-set.js'
-import {bestPeerSet, effectivePeerSet} from './peer-set.js'
+import {bestPeerSet, canOneWin, effectivePeerSet} from './peer-set.js'
 import type {ServerState} from './server-state.js'
 import {buildServerState, matchesPeer} from './server-state.js'
 import type {Side} from './sides.js'
@@ -129,7 +128,10 @@ function withProduct(server: ServerObservation, product: ProductName): ServerObs
 }
 
 /** Judges an observation: who is the leader, which peer set counts, and what each voter can do. */
-export function buildClusterState(fleet: FleetObservation, context: DiagnosisContext): ClusterState {
+export function buildClusterState(
+  fleet: FleetObservation,
+  context: DiagnosisContext = {nowMs: fleet.finishedAtMs, ourVersion: ''},
+): ClusterState {
   const servers = withGossipAddresses(fleet.servers).map(server =>
     buildServerState(withProduct(server, fleet.product)),
   )

@@ -109,7 +109,7 @@ function configurationsSeen(servers: readonly ServerState[]): Configuration[] {
 
 /** Judges an observation, and matches its servers with every peer that any of them knows. */
 export function plannerClusterOf(fleet: FleetObservation): PlannerCluster {
-  const state = buildClusterState(fleet, {nowMs: fleet.finishedAtMs, ourVersion: ''})
+  const state = buildClusterState(fleet)
   const peers = uniquePeers(configurationsSeen(state.servers))
   const servers = state.servers.map(server => plannerServerOf(server, peers, undefined))
   return {state, fleet, servers, peers, leader: state.leader, newAddresses: new Map()}

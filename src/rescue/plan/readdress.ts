@@ -20,7 +20,7 @@ import {findServer, hostPart, joinAddress, withNewAddresses} from './planner-clu
  * address is unknown.
  */
 export function readdressIntent(fleet: FleetObservation): PeersFixIntent | undefined {
-  const cluster = buildClusterState(fleet, {nowMs: fleet.finishedAtMs, ourVersion: ''})
+  const cluster = buildClusterState(fleet)
   const moved = [...findLostAddresses(cluster), ...findUnusedAddresses(cluster)]
   const readdress = moved.flatMap(({peer, server: {raftAddress}}) =>
     raftAddress === undefined || isSameAddress(raftAddress, peer.address)

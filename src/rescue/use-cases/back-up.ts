@@ -17,7 +17,7 @@ export async function backUp(fleet: Fleet, directory: string): Promise<Backup> {
   const {observation, hosts} = await fleet.observe()
   fleet.requireServers(observation)
   fleet.requireReached(observation)
-  const state = buildClusterState(observation, {nowMs: observation.finishedAtMs, ourVersion: ''})
+  const state = buildClusterState(observation)
   const {leader, servers} = state
   const source = leader.server ?? servers.find(({namedLeader}) => namedLeader === leader.address)
   const api = hosts.find(({server}) => server.host === source?.host)?.api

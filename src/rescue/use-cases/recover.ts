@@ -129,7 +129,7 @@ function addressText({servers}: FleetObservation, name: string): string {
 /** Why not to recover now, and what helps instead. */
 function waitText(returning: readonly string[], observation: FleetObservation): string {
   const names = listNames(returning.map(name => printable(name, 60)))
-  const counts = buildClusterState(observation, {nowMs: observation.finishedAtMs, ourVersion: ''}).voterCounts
+  const counts = buildClusterState(observation).voterCounts
   const missing = counts === undefined ? returning.length : Math.max(1, counts.quorum - counts.up)
   const which = missing < returning.length ? `${missing} of ${names}` : names
   return (

@@ -2,8 +2,9 @@ import {valueOf} from '../../common/reading.js'
 import {listNames} from '../../common/text.js'
 import type {ContentsComparison} from '../../products/contents.js'
 import type {RaftStats} from '../../products/facts.js'
-import {currentRaftState, isLegacy} from '../cluster/raft-state.js'
-import type {FleetObservation, ServerObservation} from '../observe/observation.js'
+import type {ClusterState} from '../cluster/cluster-state.js'
+import {termsByIndex} from '../cluster/lineages.js'
+import type {ServerState} from '../cluster/server-state.js'
 import {coverageText, divergentKeyText, sidesText} from './contents-text.js'
 import type {CheckInput, CheckedServer, Expectation} from './expectation.js'
 import {pendingOrWrong} from './expectation.js'
@@ -30,6 +31,7 @@ export function checkCluster(input: CheckInput): readonly Check[] {
     checkGossip(input),
     ...checkLeft(input),
     checkLogs(input),
+    ...checkBestLog(input),
     checkData(input),
     checkWrites(input),
   ]
@@ -40,7 +42,7 @@ function checkLeader(input: CheckInput): Check {
   const reported = new Map<string, string[]>()
   const withoutLeader: CheckedServer[] = []
   for (const server of input.servers) {
-    const leader = valueOf(server.observed.api.leader)
+    const leader = server.state.namedLeader
     if (leader === undefined || leader === '') withoutLeader.push(server)
     else reported.set(leader, [...(reported.get(leader) ?? []), server.host.host])
   }
@@ -56,6 +58,8 @@ function checkLeader(input: CheckInput): Check {
   }
   if (withoutLeader.length > 0)
     return result('leader', 'pending', `no leader is reported yet by ${namesOf(withoutLeader)}`)
+  if (input.latest.leader.exists === 'no')
+    return result('leader', 'pending', `${leader} is no longer the leader`)
   if (input.expectation.servers.some(({address}) => String(address) === leader))
     return result('leader', 'ok', `all servers report ${leader} as the leader`)
   return result('leader', pendingOrWrong(input), `the leader ${leader} is not in the planned peer set`)
@@ -65,10 +69,10 @@ function checkLeader(input: CheckInput): Check {
 function checkRoles(input: CheckInput): Check {
   const {servers} = input
   const unread = servers.filter(server => raftOf(server) === undefined)
-  const leaders = servers.filter(server => raftOf(server)?.role === 'leader')
+  const leaders = servers.filter(server => server.state.role === 'leader')
   if (leaders.length > 1) {
     // Two leaders in one term belong to two clusters. In different terms, the old leader may not know the new one yet.
-    const terms = new Set(leaders.map(server => raftOf(server)?.term))
+    const terms = new Set(leaders.map(server => server.state.term))
     const state = terms.size < leaders.length ? 'wrong' : pendingOrWrong(input)
     return result('roles', state, `${namesOf(leaders)} each report that they are the leader`)
   }
@@ -77,9 +81,9 @@ function checkRoles(input: CheckInput): Check {
   if (unread.length > 0) return result('roles', 'pending', `the roles of ${namesOf(unread)} were not read`)
   const [leader] = leaders
   if (leader === undefined) return result('roles', 'pending', 'no server is the leader')
-  const others = servers.filter(server => !['leader', 'follower'].includes(raftOf(server)?.role ?? ''))
+  const others = servers.filter(server => !['leader', 'follower'].includes(server.state.role ?? ''))
   if (others.length > 0) {
-    const roles = others.map(server => `${server.host.host} is a ${raftOf(server)?.role ?? '?'}`)
+    const roles = others.map(server => `${server.host.host} is a ${server.state.role ?? '?'}`)
     return result('roles', 'pending', listNames(roles))
   }
   return result('roles', 'ok', `${leader.host.host} is the leader; followers: ${servers.length - 1}`)
@@ -87,14 +91,12 @@ function checkRoles(input: CheckInput): Check {
 
 /** How the gossip pool of a server differs from its peer set. Undefined if they agree. */
 function gossipDifference(
-  server: ServerObservation,
+  {observed, current: {configuration}, members}: ServerState,
   {absent}: Expectation,
 ): {readonly isKnown: boolean; readonly text: string} | undefined {
-  const {configuration} = currentRaftState(server)
-  const members = valueOf(server.api.members)
   if (configuration === undefined || members === undefined)
     return {isKnown: false, text: 'its gossip or its peer set was not read'}
-  const ownDatacenter = valueOf(server.api.self)?.datacenter
+  const ownDatacenter = valueOf(observed.api.self)?.datacenter
   const alive = new Set(
     members
       .filter(member => member.server && member.status === 'alive')
@@ -126,12 +128,12 @@ const secondsText = (ms: number): string => `${Math.round(ms / 1000)} s`
 function checkGossip(input: CheckInput): Check {
   const {reconcileMs} = input.context
   const name = 'gossip'
-  const differences = input.servers.flatMap(({host, observed}) => {
-    const difference = gossipDifference(observed, input.expectation)
+  const differences = input.servers.flatMap(({host, state}) => {
+    const difference = gossipDifference(state, input.expectation)
     return difference === undefined ? [] : [{...difference, host, text: `${host.host}: ${difference.text}`}]
   })
-  const refused = input.servers.filter(
-    ({observed: {api}}) => api.members.kind === 'unread' && api.members.why === 'denied',
+  const refused = input.servers.filter(({observed: {api}, state}) =>
+    api.members.kind === 'unread' ? api.members.why === 'denied' : state.members === undefined,
   )
   if (refused.length > 0 && differences.every(({host}) => refused.some(server => server.host === host)))
     return result(name, 'unknown', `quorate may not read the gossip of ${namesOf(refused)}`)
@@ -140,17 +142,17 @@ function checkGossip(input: CheckInput): Check {
     return result(name, state, differences.map(({text}) => text).join('; '))
   }
   const hosts = input.expectation.hosts.map(({host}) => host)
-  const agrees = ({servers}: FleetObservation): boolean =>
+  const agrees = ({servers}: ClusterState): boolean =>
     hosts.every(host => {
       const server = servers.find(candidate => candidate.host === host)
       return server !== undefined && gossipDifference(server, input.expectation) === undefined
     })
-  let sinceMs = input.latest.startedAtMs
+  let sinceMs = input.latest.fleet.startedAtMs
   for (const sample of [...input.samples].reverse()) {
     if (!agrees(sample)) break
-    sinceMs = sample.startedAtMs
+    sinceMs = sample.fleet.startedAtMs
   }
-  const agreedMs = input.latest.finishedAtMs - sinceMs
+  const agreedMs = input.latest.fleet.finishedAtMs - sinceMs
   const text = `gossip and the peer set have had the same servers for ${secondsText(agreedMs)}`
   return agreedMs >= reconcileMs
     ? result(name, 'ok', text)
@@ -164,8 +166,8 @@ function checkLeft(input: CheckInput): readonly Check[] {
     .flatMap(({action}) => (action.do === 'force-leave' ? [action.node] : []))
   if (nodes.length === 0) return []
   const name = 'left'
-  const known = input.servers.flatMap(({host, observed}) =>
-    (valueOf(observed.api.members) ?? [])
+  const known = input.servers.flatMap(({host, state}) =>
+    (state.members ?? [])
       .filter(member => nodes.includes(member.name) && member.status !== 'left')
       .map(member => `gossip of ${host.host} reports ${member.name} as ${member.status}`),
   )
@@ -178,13 +180,13 @@ function checkLeft(input: CheckInput): readonly Check[] {
 
 /** Each server must have the entries that the leader had in the sample before, or in this one if it is the first. */
 function checkLogs(input: CheckInput): Check {
-  const leader = input.servers.find(server => raftOf(server)?.role === 'leader')
+  const leader = input.servers.find(server => server.state.role === 'leader')
   const refused = input.servers.filter(isRefused)
   if (refused.length > 0)
     return result('logs', 'unknown', `quorate may not read the log positions of ${namesOf(refused)}`)
   if (leader === undefined) return result('logs', 'pending', 'there is no leader to compare logs with')
   const before = input.samples.at(-2)?.servers.find(({host}) => host === leader.host.host)
-  const raftBefore = before === undefined ? undefined : valueOf(before.api.self)?.raft
+  const raftBefore = before === undefined ? undefined : valueOf(before.observed.api.self)?.raft
   const goal = Number((raftBefore?.role === 'leader' ? raftBefore : raftOf(leader))?.lastLogIndex ?? 0)
   const behind = input.servers.filter(server => Number(raftOf(server)?.lastLogIndex ?? 0) < goal)
   if (behind.length === 0) return result('logs', 'ok', `all logs reach index ${goal}`)
@@ -193,6 +195,19 @@ function checkLogs(input: CheckInput): Check {
       `the log of ${server.host.host} ends at index ${raftOf(server)?.lastLogIndex ?? '?'} of ${goal}`,
   )
   return result('logs', pendingOrWrong(input), positions.join('; '))
+}
+
+/**
+ * Equal data on all servers does not show that the best log was kept. Raft replaces entries that were never committed, and
+ * also committed ones if a voter has lost its disk. The logs do not tell which it was, so the operator must hear of it.
+ */
+function checkBestLog({expectation: {plan}, latest: {leader}}: CheckInput): readonly Check[] {
+  const [best] = plan.ranking
+  if (best?.end === undefined || leader.server?.end === undefined) return []
+  const {index, term} = best.end
+  const isReplaced = [...termsByIndex(leader.server)].some(([at, itsTerm]) => at <= index && itsTerm > term)
+  const text = `the leader lacks the last entries of ${best.host}, up to index ${index}; their writes are lost, and may have been acknowledged`
+  return isReplaced ? [result('best log', 'unknown', text)] : []
 }
 
 /** If data was not read for one of these reasons, another try does not help. */
@@ -205,7 +220,7 @@ const permanentReasons: readonly string[] = ['denied', 'unsupported', 'over-budg
 function checkData(input: CheckInput): Check {
   const name = 'data'
   if (input.servers.length < 2) return result(name, 'ok', 'there is only one server')
-  const latest = input.samples.flatMap(({contents}) => contents ?? []).at(-1)
+  const latest = input.samples.flatMap(({fleet}) => fleet.contents ?? []).at(-1)
   if (latest?.divergent !== undefined) return result(name, 'wrong', differenceText(input, latest))
   const unreadable = input.servers.filter(
     ({observed: {api}}) => api.contents.kind === 'unread' && permanentReasons.includes(api.contents.why),
@@ -247,7 +262,7 @@ function checkData(input: CheckInput): Check {
 
 /** The highest commit index in the first sample. */
 function committedAtStart({samples}: CheckInput): number {
-  const indexes = samples[0]?.servers.map(({api}) => valueOf(api.self)?.raft?.commitIndex ?? 0) ?? []
+  const indexes = samples[0]?.fleet.servers.map(({api}) => valueOf(api.self)?.raft?.commitIndex ?? 0) ?? []
   return Math.max(0, ...indexes)
 }
 
@@ -283,15 +298,15 @@ function checkWrites(input: CheckInput): Check {
  * election with old peer lists in the log. Another election may fix it.
  */
 function stuckLeaderText({samples, servers}: CheckInput): string {
-  const raftIn = (sample: FleetObservation | undefined, name: string): RaftStats | undefined => {
-    const server = sample?.servers.find(({host}) => host === name)
+  const raftIn = (sample: ClusterState | undefined, name: string): RaftStats | undefined => {
+    const server = sample?.fleet.servers.find(({host}) => host === name)
     return server === undefined ? undefined : valueOf(server.api.self)?.raft
   }
-  for (const {host, observed} of servers) {
+  for (const {host, state} of servers) {
     const [before, now] = [raftIn(samples.at(-2), host.host), raftIn(samples.at(-1), host.host)]
     if (now?.role !== 'leader' || now.commitIndex >= now.lastLogIndex) continue
     if (before?.commitIndex !== now.commitIndex) continue
-    const advice = isLegacy(observed) ? '; restart it, because another election may fix that' : ''
+    const advice = state.legacy ? '; restart it, because another election may fix that' : ''
     return `; the log of ${host.host} ends at index ${now.lastLogIndex}, but only entries up to ${now.commitIndex} are committed${advice}`
   }
   return ''

@@ -2,7 +2,9 @@ import type {Configuration, Server} from '../../common/configuration.js'
 import {sameServers} from '../../common/configuration.js'
 import type {WriteTest} from '../../products/server-api.js'
 import type {PlanHost} from '../../hosts/actions/plan-host.js'
-import type {FleetObservation, ServerObservation} from '../observe/observation.js'
+import type {ClusterState} from '../cluster/cluster-state.js'
+import type {ServerState} from '../cluster/server-state.js'
+import type {ServerObservation} from '../observe/observation.js'
 import type {Plan} from '../plan/plan.js'
 import type {Check} from './verification.js'
 
@@ -37,14 +39,15 @@ export interface Expectation {
 export interface CheckedServer {
   readonly host: PlanHost
   readonly observed: ServerObservation
+  readonly state: ServerState
 }
 
 export interface CheckInput {
   readonly expectation: Expectation
   readonly context: VerifyContext
   /** At least one, the oldest first. */
-  readonly samples: readonly FleetObservation[]
-  readonly latest: FleetObservation
+  readonly samples: readonly ClusterState[]
+  readonly latest: ClusterState
   readonly servers: readonly CheckedServer[]
   /** Whether the servers had enough time, so that a pending check counts as wrong. */
   readonly settled: boolean

@@ -1,7 +1,6 @@
 import type {Configuration, Server} from '../../common/configuration.js'
 import {sameServers} from '../../common/configuration.js'
 import {isAbsent, valueOf} from '../../common/reading.js'
-import {currentRaftState, isLegacy} from '../cluster/raft-state.js'
 import type {CheckInput, CheckedServer} from './expectation.js'
 import {isPlannedSet, pendingOrWrong} from './expectation.js'
 import type {Check} from './verification.js'
@@ -31,8 +30,7 @@ export function checkServer(input: CheckInput, server: CheckedServer): readonly 
 
 function checkUp(input: CheckInput, server: CheckedServer): Check {
   const processes = valueOf(server.observed.processes)
-  if (valueOf(server.observed.api.leader) !== undefined)
-    return result('up', server, 'ok', 'it runs and answers')
+  if (server.state.namedLeader !== undefined) return result('up', server, 'ok', 'it runs and answers')
   if (processes === undefined) return result('up', server, 'pending', 'the host does not answer')
   if (processes.length > 0) return result('up', server, 'pending', 'it runs but does not answer yet')
   return result('up', server, pendingOrWrong(input), 'it does not run')
@@ -45,14 +43,14 @@ function checkUp(input: CheckInput, server: CheckedServer): Check {
 function checkPeersFile(input: CheckInput, server: CheckedServer): Check | undefined {
   const {expectation} = input
   if (!expectation.files.has(server.host.host)) return undefined
-  if (isLegacy(server.observed)) return checkLegacyPeersFile(input, server)
+  if (server.state.legacy) return checkLegacyPeersFile(input, server)
   const {peersFile} = server.observed
   const name = 'peers.json'
   if (peersFile.kind === 'read')
     return result(name, server, pendingOrWrong(input), 'peers.json is still there, so it was not applied')
   if (!isAbsent(peersFile))
     return result(name, server, 'pending', 'it is unknown whether peers.json was applied')
-  const {configuration} = currentRaftState(server.observed)
+  const {configuration} = server.state.current
   if (configuration === undefined)
     return result(name, server, 'pending', 'peers.json is gone, but the peer set was not read')
   const isPlanned = isPlannedSet(configuration, expectation)
@@ -89,7 +87,7 @@ function checkLegacyPeersFile(input: CheckInput, server: CheckedServer): Check {
 }
 
 function checkPeerSet(input: CheckInput, server: CheckedServer): Check {
-  const {configuration} = currentRaftState(server.observed)
+  const {configuration} = server.state.current
   const name = 'peer set'
   if (configuration === undefined) return result(name, server, 'pending', 'its peer set was not read')
   if (isPlannedSet(configuration, input.expectation))
@@ -112,10 +110,10 @@ function checkPeerSet(input: CheckInput, server: CheckedServer): Check {
  * election (`not part of stable configuration`).
  */
 function checkOwnId(server: CheckedServer): Check | undefined {
-  const {observed, host} = server
-  const {configuration} = currentRaftState(observed)
-  if (configuration === undefined || isLegacy(observed)) return undefined
-  const nodeId = valueOf(observed.api.self)?.nodeId ?? valueOf(observed.nodeId)
+  const {host} = server
+  const {configuration} = server.state.current
+  if (configuration === undefined || server.state.legacy) return undefined
+  const {nodeId} = server.state
   if (nodeId === undefined) return undefined
   const peer = configuration.servers.find(({address}) => address === host.address)
   if (peer === undefined || peer.id === nodeId || String(peer.id) === String(peer.address))
@@ -148,7 +146,7 @@ function checkPeerCount(input: CheckInput, server: CheckedServer): Check | undef
 /** Up to Consul 0.6, a server with a bootstrap setting elects itself alone at a later start, whatever data it has. */
 function checkBootstrap(server: CheckedServer): Check | undefined {
   const config = valueOf(server.observed.config)
-  if (config === undefined || !isLegacy(server.observed)) return undefined
+  if (config === undefined || !server.state.legacy) return undefined
   if (config.bootstrap === true || config.bootstrapExpect === 1)
     return result(
       'bootstrap',

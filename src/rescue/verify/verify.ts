@@ -1,5 +1,5 @@
 import {assert} from '../../common/assert.js'
-import type {FleetObservation} from '../observe/observation.js'
+import type {ClusterState} from '../cluster/cluster-state.js'
 import {checkCluster} from './cluster-checks.js'
 import type {CheckInput, Expectation, VerifyContext} from './expectation.js'
 import {checkServer} from './server-checks.js'
@@ -12,14 +12,14 @@ import type {Check, Verification} from './verification.js'
  */
 export function verifyCluster(
   expectation: Expectation,
-  samples: readonly FleetObservation[],
+  samples: readonly ClusterState[],
   context: VerifyContext,
 ): Verification {
   const latest = samples.at(-1)
   assert(latest !== undefined, 'a verification needs a sample')
   const servers = expectation.hosts.flatMap(host => {
-    const observed = latest.servers.find(server => server.host === host.host)
-    return observed === undefined ? [] : [{host, observed}]
+    const state = latest.servers.find(server => server.host === host.host)
+    return state === undefined ? [] : [{host, observed: state.observed, state}]
   })
   const input: CheckInput = {
     expectation,

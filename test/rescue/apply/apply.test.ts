@@ -227,7 +227,7 @@ t.test('after a failed verification the hosts are unblocked and unlocked', async
   const {rehearsal, world, plan, journal} = outage()
   const moment: Moment = place => {
     if (place.startsWith('before record begin') && place.endsWith('cluster.await'))
-      world.host('b').running?.gossip.clear()
+      world.host('b').running?.gossip.delete('a')
     return undefined
   }
   const outcome = stopped(await run(plan, {...rehearsal, moment}))

@@ -54,7 +54,7 @@ export function findContradictions(fleet: FleetObservation, tried: readonly Atte
       faults.push(
         `doctor counts by ${peers.servers.map(({address}) => address).join(' ')}, ${method} by ${before.servers.map(({address}) => address).join(' ')}: ${shown}`,
       )
-    const {checks} = verifyCluster(expectedCluster(result.plan, new Set()), [fleet], {
+    const {checks} = verifyCluster(expectedCluster(result.plan, new Set()), [cluster], {
       startedAtMs: NOW_MS,
       nowMs: NOW_MS,
       reconcileMs: 60_000,

@@ -6,11 +6,12 @@ import type {Plan, Step} from '../../../src/rescue/plan/plan.js'
 import type {PlanHost} from '../../../src/hosts/actions/plan-host.js'
 import {valueOf} from '../../../src/common/reading.js'
 import type {Check, Verification} from '../../../src/rescue/verify/verification.js'
-import {unmetChecks} from '../../../src/rescue/verify/verification.js'
+import {unmetChecks, verifiedText} from '../../../src/rescue/verify/verification.js'
+import {buildClusterState} from '../../../src/rescue/cluster/cluster-state.js'
 import {verifyCluster} from '../../../src/rescue/verify/verify.js'
 import {expectedCluster} from '../../../src/rescue/verify/expectation.js'
 import type {WriteTest} from '../../../src/products/server-api.js'
-import {configOf, missing, peersList, withFacts} from '../../helpers/fleet.js'
+import {configOf, end, missing, peersList, withFacts} from '../../helpers/fleet.js'
 import type {ServerFacts} from '../../helpers/fleet.js'
 import {paths} from '../../model/disk.js'
 import {observe} from '../../model/observe.js'
@@ -61,6 +62,7 @@ function recovered(version: Identity['version']): {world: World; plan: Plan} {
     ),
     before: {servers: [...after.servers, dead]},
     after,
+    ranking: [],
     phases: [{name: 'write', number: 6, steps}],
   } as unknown as Plan
   return {world, plan}
@@ -88,10 +90,14 @@ function verdictOn(
 ): Verification {
   const nowMs = samples.at(-1)?.finishedAtMs ?? 0
   const startedAtMs = nowMs - (parts.afterMs ?? 70_000)
-  return verifyCluster(expectedCluster(plan, new Set()), samples, {
-    ...{nowMs, startedAtMs, reconcileMs: 60_000, settleMs: 90_000},
-    writes: parts.writes ?? [wrote],
-  })
+  return verifyCluster(
+    expectedCluster(plan, new Set()),
+    samples.map(fleet => buildClusterState(fleet)),
+    {
+      ...{nowMs, startedAtMs, reconcileMs: 60_000, settleMs: 90_000},
+      writes: parts.writes ?? [wrote],
+    },
+  )
 }
 
 const on =
@@ -437,3 +443,12 @@ t.test(
     t.same(wrong(verdictOn(plan, sample(world, emptied), {afterMs: 5000})), ['peers.json'])
   },
 )
+
+t.test('the result says if the leader has replaced the last entries of the best log', async t => {
+  const {world, plan} = recovered('1.8.19')
+  const samples = sample(world)
+  const textWith = (index: number): string =>
+    verifiedText(verdictOn({...plan, ranking: [{host: 'a', end: end(index, 1), reason: ''}]}, samples))
+  t.notMatch(textWith(1), /lacks/)
+  t.match(textWith(60), /the leader lacks the last entries of a, up to index 60/)
+})
