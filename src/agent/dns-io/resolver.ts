@@ -50,8 +50,9 @@ export class DnsResolver {
     if (query === undefined || 'refusal' in query) return query?.refusal
     const options = this.#deps.options()
     const hasRecursors = options.recursors.length > 0
+    const {enableTruncate, udpAnswerLimit} = options
     const write = (answer: DnsAnswer): Uint8Array =>
-      encodeResponse(query, answer, {isTcp, hasRecursors, ...options})
+      encodeResponse(query, answer, {isTcp, hasRecursors, enableTruncate, udpAnswerLimit})
     try {
       const answer = await this.#answerFor(query)
       if (answer !== undefined) return write(answer)
@@ -121,6 +122,10 @@ export class DnsResolver {
   /** Adds the records of names that the answer leads to, if it does not contain them. */
   async #followAliases(question: Question, answer: DnsAnswer, aliasesLeft: number): Promise<DnsAnswer> {
     const known = new Set(answer.additionals.map(({name}) => name))
+    const open = answer.answers.filter(
+      record => record.type === 'CNAME' || (record.type === 'SRV' && !known.has(record.data.target)),
+    )
+    if (open.length === 0) return answer
     const resolve = async (
       name: string,
       type: string,
@@ -128,9 +133,9 @@ export class DnsResolver {
     ): Promise<readonly DnsRecord[]> =>
       (await this.#resolve({name, type}, aliasesLeft)).map(record => ({...record, ttl}))
     const found = await Promise.all(
-      answer.answers.map(async record => {
+      open.map(async record => {
         if (record.type === 'CNAME') return {answers: await resolve(record.data, question.type, record.ttl)}
-        if (record.type !== 'SRV' || known.has(record.data.target)) return {}
+        if (record.type !== 'SRV') return {}
         return {additionals: await resolve(record.data.target, 'ANY', record.ttl)}
       }),
     )
@@ -158,7 +163,8 @@ export class DnsResolver {
   }
 
   #zone(): Zone {
-    return {...this.#deps.options(), datacenter: this.#deps.datacenter}
+    const {domain, nodeTtlS, serviceTtlS} = this.#deps.options()
+    return {domain, nodeTtlS, serviceTtlS, datacenter: this.#deps.datacenter}
   }
 
   #withSoa(answer: DnsAnswer): DnsAnswer {

@@ -31,47 +31,48 @@ export function endOfName(bytes: Uint8Array, at: number): number | undefined {
  * 4.1.4). dns-packet writes every name in full, and then only half of the records fit into a packet.
  */
 export function compressNames(response: Uint8Array, question: Uint8Array): Uint8Array {
-  const from = new Uint8Array(response.length + question.length)
-  from.set(response.subarray(0, HEADER_BYTES))
-  from.set(question, HEADER_BYTES)
-  from.set(response.subarray(HEADER_BYTES), HEADER_BYTES + question.length)
-  const to = new Uint8Array(from.length)
-  const [source, target] = [new DataView(from.buffer), new DataView(to.buffer)]
+  const bytes = new Uint8Array(response.length + question.length)
+  bytes.set(response.subarray(0, HEADER_BYTES))
+  bytes.set(question, HEADER_BYTES)
+  bytes.set(response.subarray(HEADER_BYTES), HEADER_BYTES + question.length)
+  // The message only gets shorter, so it is rewritten in place
+  const view = new DataView(bytes.buffer)
+  const text = byteString(bytes)
   const places = new Map<string, number>()
   let [read, written] = [0, 0]
 
   const copy = (count: number): void => {
-    to.set(from.subarray(read, read + count), written)
+    bytes.copyWithin(written, read, read + count)
     read += count
     written += count
   }
   const copyName = (canPoint = true): void => {
-    const end = endOfName(from, read) ?? from.length
-    while (from[read] !== 0) {
-      const rest = byteString(from, read, end)
+    const end = endOfName(bytes, read) ?? bytes.length
+    while (bytes[read] !== 0) {
+      const rest = text.slice(read, end)
       const place = places.get(rest)
       if (place === undefined && written < PLACES_MAX) places.set(rest, written)
       else if (place !== undefined && canPoint) {
-        target.setUint16(written, POINTER | place)
+        view.setUint16(written, POINTER | place)
         written += 2
         read = end
         return
       }
-      copy((from[read] ?? 0) + 1)
+      copy((bytes[read] ?? 0) + 1)
     }
     copy(1)
   }
 
   copy(HEADER_BYTES)
-  target.setUint16(4, 1)
+  view.setUint16(4, 1)
   copyName()
   copy(4)
-  while (read < from.length) {
+  while (read < bytes.length) {
     copyName()
-    const type = source.getUint16(read)
+    const type = view.getUint16(read)
     copy(8)
     const lengthAt = written
-    const end = read + 2 + source.getUint16(read)
+    const end = read + 2 + view.getUint16(read)
     copy(2)
     for (let names = NAMES.get(type) ?? 0; names > 0; names--) copyName()
     if (type === SRV) {
@@ -79,7 +80,7 @@ export function compressNames(response: Uint8Array, question: Uint8Array): Uint8
       copyName(false)
     }
     copy(end - read)
-    target.setUint16(lengthAt, written - lengthAt - 2)
+    view.setUint16(lengthAt, written - lengthAt - 2)
   }
-  return to.subarray(0, written)
+  return bytes.subarray(0, written)
 }

@@ -128,7 +128,9 @@ export function encodeResponse(query: DnsQuery, answer: DnsAnswer, settings: Res
   const whole = answers.length <= answersMax ? write(answers.length, answer.additionals) : undefined
   if (whole !== undefined && whole.length <= bytesMax) return whole
   const writePart = (count: number): Uint8Array => write(count, addressesOf(answers.slice(0, count), answer))
-  let [fits, tooMany] = [0, Math.min(answers.length, answersMax) + 1]
+  let [fits, tooMany] = [0, Math.min(answers.length, answersMax)]
+  const allowed = writePart(tooMany)
+  if (allowed.length <= bytesMax) return allowed
   while (tooMany - fits > 1) {
     const middle = (fits + tooMany) >> 1
     if (writePart(middle).length <= bytesMax) fits = middle

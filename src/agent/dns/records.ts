@@ -53,15 +53,18 @@ export function serviceRecords(
 ): Records {
   const ttl = serviceTtl(zone, service)
   if (question.type !== 'SRV') {
-    const addresses = instances.map(instance => addressOf(question, instance))
+    const addresses = [...new Set(instances.map(instance => addressOf(question, instance)))]
     const answers = addresses.flatMap(address => addressRecords(question, address, ttl))
     const alias = addresses.find(address => !isIpAddress(address))
     // A name can have only one CNAME record, and no other records beside it
-    if (answers.length > 0 || alias === undefined)
-      return {answers: withoutDuplicates(answers), additionals: []}
+    if (answers.length > 0 || alias === undefined) return {answers, additionals: []}
     return {answers: [aliasRecord(question, alias, ttl)], additionals: []}
   }
-  const found = instances.map(instance => {
+  // Instances can share a port, an address or a node
+  const answers = new Map<string, SrvAnswer>()
+  const addresses = new Map<string, readonly DnsRecord[]>()
+  const meta = new Map<string, readonly DnsRecord[]>()
+  for (const instance of instances) {
     const address = addressOf(question, instance)
     const node = nodeName(instance.node, zone)
     const target = !isIpAddress(address)
@@ -72,13 +75,14 @@ export function serviceRecords(
     // Both have 16 bits in DNS, and more in the catalog
     const [weight, port] = [weightOf(instance) & 0xffff, instance.service.port & 0xffff]
     const data = {priority: 1, weight, port, target}
-    const answer: SrvAnswer = {name: question.name, type: 'SRV', ttl, data}
-    const addresses = addressRecords({name: target, type: 'ANY'}, address, ttl)
-    return {answer, additionals: [...addresses, ...metaRecords(node, instance.node, ttl)]}
-  })
+    answers.set(`${target} ${port} ${weight}`, {name: question.name, type: 'SRV', ttl, data})
+    if (!addresses.has(target))
+      addresses.set(target, addressRecords({name: target, type: 'ANY'}, address, ttl))
+    if (!meta.has(node)) meta.set(node, metaRecords(node, instance.node, ttl))
+  }
   return {
-    answers: withoutDuplicates(found.map(({answer}) => answer)),
-    additionals: withoutDuplicates(found.flatMap(({additionals}) => additionals)),
+    answers: [...answers.values()],
+    additionals: ([] as DnsRecord[]).concat(...addresses.values(), ...meta.values()),
   }
 }
 
@@ -159,7 +163,8 @@ function metaRecords(name: string, {meta}: CatalogNode, ttl: number): readonly T
   return Object.entries(meta ?? {}).map(([key, value]) => {
     const quoted = key.replace(/[`=]|^ +| +$/g, found => found.replace(/./g, '`$&'))
     const text = /^rfc1035-/i.test(key) ? value : `${quoted}=${value.replaceAll('`', '``')}`
-    const isShort = new TextEncoder().encode(text).length <= TEXT_BYTES_MAX
+    const isShort =
+      text.length * 3 <= TEXT_BYTES_MAX || new TextEncoder().encode(text).length <= TEXT_BYTES_MAX
     // A character has up to four bytes
     return {name, type: 'TXT', ttl, data: isShort ? [text] : (text.match(/[^]{1,63}/gu) ?? [])}
   })
@@ -185,8 +190,4 @@ function serviceTtl({serviceTtlS: times}: Zone, service: string): number {
   )
   const longest = prefixes.sort((a, b) => b.length - a.length)[0]
   return longest === undefined ? 0 : (times.get(longest) ?? 0)
-}
-
-function withoutDuplicates<T extends DnsRecord>(records: readonly T[]): readonly T[] {
-  return [...new Map(records.map(record => [JSON.stringify(record), record])).values()]
 }

@@ -50,6 +50,15 @@ export class OrderedMap<V extends Keyed> {
     for (const [, value] of this.#tree.entries(from)) yield value
   }
 
+  /** Like `prefixed`, but faster if all values are needed. */
+  forPrefix(prefix: string, visit: (value: V) => void): void {
+    const last = this.#tree.maxKey()
+    if (last === undefined) return
+    this.#tree.forRange(prefix, last, true, (key, value) =>
+      key.startsWith(prefix) ? void visit(value) : {break: true},
+    )
+  }
+
   /** Values whose keys start with `prefix`, in order. Do not change the map during the iteration. */
   *prefixed(prefix: string): IterableIterator<V> {
     for (const value of this.from(prefix)) {

@@ -188,6 +188,6 @@ const serviceCheckKey = ({node, serviceId, checkId}: CatalogCheck): string =>
 /** The values under a prefix as a list, so that the map can change during the iteration. */
 export function valuesWithPrefix<T>(map: OrderedMap<Row<T>>, prefix: string): readonly T[] {
   const values: T[] = []
-  for (const filed of map.prefixed(prefix)) values.push(filed.value)
+  map.forPrefix(prefix, ({value}) => values.push(value))
   return values
 }
