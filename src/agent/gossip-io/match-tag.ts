@@ -22,12 +22,17 @@ const EXPRESSION_CHARACTERS_MAX = 512
  * choose the expression. RE2 matches in linear time, and the limits above keep it cheap to compile.
  */
 export function matchTag(expression: string, value: string): boolean {
-  if (expression.length > EXPRESSION_CHARACTERS_MAX || countAtoms(expression) > ATOMS_MAX) return false
+  return compilePattern(expression)?.test(value) ?? false
+}
+
+/** Compiles a regular expression that anybody may have chosen. Undefined if it is invalid or too large. */
+export function compilePattern(expression: string): {test(text: string): boolean} | undefined {
+  if (expression.length > EXPRESSION_CHARACTERS_MAX || countAtoms(expression) > ATOMS_MAX) return undefined
   re2js ??= createRequire(import.meta.url)('re2js') as Re2js
   try {
-    return re2js.RE2JS.compile(expression).test(value)
+    return re2js.RE2JS.compile(expression)
   } catch (error) {
-    if (error instanceof re2js.RE2JSException) return false
+    if (error instanceof re2js.RE2JSException) return undefined
     throw error
   }
 }

@@ -1,3 +1,4 @@
+import {compilePattern} from '../gossip-io/match-tag.js'
 import type {Json} from './json.js'
 import type {ParsedRequest} from './request.js'
 import {HttpError} from './responses.js'
@@ -175,12 +176,8 @@ const contains =
   }
 
 function matches(text: string): Test {
-  let pattern: RegExp
-  try {
-    pattern = new RegExp(text, 'u')
-  } catch {
-    return fail(`${JSON.stringify(text)} is not a regular expression`)
-  }
+  const pattern =
+    compilePattern(text) ?? fail(`${JSON.stringify(text)} is not a regular expression, or it is too large`)
   return (value, name) =>
     value === null || typeof value === 'string' ? pattern.test(value ?? '') : fail(`${name} is not a text`)
 }

@@ -89,3 +89,16 @@ t.test('the services and checks of an agent are filtered', async t => {
   t.same(await ids('/v1/agent/services?filter=Service==b'), ['b'])
   t.same(await ids('/v1/agent/checks?filter=ServiceName!=b'), ['service:a'])
 })
+
+t.test('a regular expression has the syntax of Go and does not backtrack', async t => {
+  const one = await serveAlone()
+  t.teardown(() => one.api.stop())
+  t.teardown(() => one.close())
+  await one.ask('PUT', '/v1/agent/service/register', JSON.stringify({ID: 'x', Name: `${'a'.repeat(60)}!`}))
+  const ids = async (pattern: string) => {
+    const filter = encodeURIComponent(`Service matches "${pattern}"`)
+    return Object.keys((await one.ask('GET', `/v1/agent/services?filter=${filter}`)).json() as object)
+  }
+  t.same(await ids('(?i)^A'), ['x'])
+  t.same(await ids('^(a+)+$'), [])
+})
