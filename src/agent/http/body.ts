@@ -21,8 +21,8 @@ export interface BodyFields {
 export function readFields(json: unknown): BodyFields {
   const own = new Map<string, unknown>()
   if (typeof json === 'object' && json !== null && !Array.isArray(json))
-    for (const [name, value] of Object.entries(json)) if (value !== null) own.set(plain(name), value)
-  const value = (name: string): unknown => own.get(plain(name))
+    for (const [name, value] of Object.entries(json)) if (value !== null) own.set(plainName(name), value)
+  const value = (name: string): unknown => own.get(plainName(name))
   const text = (name: string): string => {
     const found = value(name)
     return typeof found === 'string' ? found : ''
@@ -32,7 +32,7 @@ export function readFields(json: unknown): BodyFields {
     return Array.isArray(found) ? (found as unknown[]) : undefined
   }
   return {
-    has: name => own.has(plain(name)),
+    has: name => own.has(plainName(name)),
     value,
     text,
     number: name => {
@@ -49,7 +49,7 @@ export function readFields(json: unknown): BodyFields {
 }
 
 /** `lock_delay` and `LockDelay` are the same name. */
-const plain = (name: string): string => name.replaceAll('_', '').toLowerCase()
+export const plainName = (name: string): string => name.replaceAll('_', '').toLowerCase()
 
 function textMap(value: unknown): TextMap | null {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return null

@@ -8,6 +8,7 @@ import {
   readServiceDefinition,
 } from '../services/definitions.js'
 import type {CheckStatus} from '../services/definitions.js'
+import {withKnownKeys} from '../services/known-keys.js'
 import type {CatalogCheck, CatalogService} from '../state/records.js'
 import type {BodyFields} from './body.js'
 import {bodyFields} from './catalog.js'
@@ -40,7 +41,7 @@ async function define(
 export const registerService = async (context: Context, parsed: ParsedRequest): Promise<HttpResponse> =>
   define(context, parsed, fields =>
     context.local.addService(
-      readServiceDefinition(fields, context.local.nodeName),
+      readServiceDefinition(withKnownKeys(fields, 'service'), context.local.nodeName),
       'client',
       parsed.query.has('replace-existing-checks'),
     ),
@@ -48,7 +49,9 @@ export const registerService = async (context: Context, parsed: ParsedRequest): 
 
 /** `PUT /v1/agent/check/register`. */
 export const registerCheck = async (context: Context, parsed: ParsedRequest): Promise<HttpResponse> =>
-  define(context, parsed, fields => context.local.addCheck(readCheckDefinition(fields), 'client'))
+  define(context, parsed, fields =>
+    context.local.addCheck(readCheckDefinition(withKnownKeys(fields, 'check')), 'client'),
+  )
 
 const unknownId = (kind: 'service' | 'check', id: string): HttpError =>
   new HttpError(

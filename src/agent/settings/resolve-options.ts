@@ -6,6 +6,7 @@ import type {PlacedObject} from './config-read.js'
 import type {BodyFields} from '../http/body.js'
 import {readFields} from '../http/body.js'
 import {DefinitionError, readCheckDefinition, readServiceDefinition} from '../services/definitions.js'
+import {withKnownKeys} from '../services/known-keys.js'
 import {LOG_LEVELS, parseLogLevel} from '../log-line.js'
 import type {LogLevel} from '../log-line.js'
 import {FACILITIES} from '../syslog.js'
@@ -346,9 +347,11 @@ function resolveServices(
   const isAllowedHere = isAllowed || (settings.flag('enable_local_script_checks') ?? false)
   return {
     services: readEach(settings.objects('service', 'services'), fields =>
-      readServiceDefinition(fields, nodeName),
+      readServiceDefinition(withKnownKeys(fields, 'service'), nodeName),
     ),
-    checks: readEach(settings.objects('check', 'checks'), fields => readCheckDefinition(fields)),
+    checks: readEach(settings.objects('check', 'checks'), fields =>
+      readCheckDefinition(withKnownKeys(fields, 'check')),
+    ),
     scriptsFrom: [
       ...(isAllowedHere ? (['config'] as const) : []),
       ...(isAllowed ? (['client'] as const) : []),

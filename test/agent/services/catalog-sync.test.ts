@@ -74,3 +74,12 @@ t.test('a value that cannot be used is refused', async t => {
   })
   t.same(await get('agent/services'), {})
 })
+
+t.test('a misspelled key is refused', async t => {
+  const {put, get} = await serve(t)
+  t.match(await put(REGISTER, {Name: 'web', Chek: {TTL: '1h'}}), {status: 400, text: /did you mean Check/})
+  for (const Check of ['x', {TTL: '1h', Stauts: 'passing'}])
+    t.match(await put(REGISTER, {Name: 'web', Check}), {status: 400})
+  t.match(await put('agent/check/register', {Name: 'c', TTL: '1h', Service: 'web'}), {status: 400})
+  t.same(await get('agent/services'), {})
+})

@@ -298,3 +298,8 @@ t.test('the flags for Atlas are accepted, with one line about what to use instea
   t.match(warnings, [/Atlas was shut down\. Use -retry-join/])
   t.equal(warnings.length, 1)
 })
+
+t.test('a misspelled key of a service is refused', async t => {
+  const text = 'service { name = "web", chek { ttl = "1h" } }'
+  t.match(ofDirectory(t, {'web.hcl': text}).problems.join(), /unknown field "chek" in a service/)
+})
