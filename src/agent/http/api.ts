@@ -1,5 +1,6 @@
 import type {AgentLog} from '../logger.js'
 import {CatalogSync} from '../services/catalog-sync.js'
+import {DefinitionError} from '../services/definitions.js'
 import {LocalServices} from '../services/local-services.js'
 import type {Source} from '../services/local-services.js'
 import {DEFAULT_LIMITS, DEFAULT_QUERY_TIME_MS} from '../settings/options.js'
@@ -112,6 +113,7 @@ export class HttpApi {
       return await this.#dispatch(parseRequest(request))
     } catch (error) {
       if (error instanceof HttpError) return textResponse(error.status, error.message, error.headers)
+      if (error instanceof DefinitionError) return textResponse(400, error.message)
       this.#logError(
         `http: ${request.method} failed: ${error instanceof Error ? error.message : String(error)}`,
       )

@@ -47,7 +47,8 @@ import {
 import type {LeaderQuery} from './consistency.js'
 import {readFilter} from './filter.js'
 import type {Wanted} from './filter.js'
-import {areWeights, readServiceAddresses} from '../services/definitions.js'
+import {areWeights, readServiceAddresses, strict} from '../services/definitions.js'
+import {withKnownKeys} from '../services/known-keys.js'
 import type {Context} from './context.js'
 import {applyCommand} from './context.js'
 import type {Json} from './json.js'
@@ -266,8 +267,8 @@ const wantsPassing = ({query}: ParsedRequest): boolean =>
 
 /** `PUT /v1/catalog/register` (`Catalog.Register`, consul agent/consul/catalog_endpoint.go). */
 export async function catalogRegister(context: Context, parsed: ParsedRequest): Promise<HttpResponse> {
-  const fields = bodyFields(parsed)
-  context.consistency.checkDatacenter(parsed.query.get('dc'))
+  const fields = strict(bodyFields(parsed))
+  context.consistency.checkDatacenter(fields.text('Datacenter') || parsed.query.get('dc'))
   const forwarded = await context.consistency.forwardCommand(parsed.request)
   if (forwarded !== undefined) return forwarded
   const registration = readRegistration(fields, context.backend.identity.datacenter)
@@ -286,8 +287,9 @@ const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i
 
 /** `PUT /v1/catalog/deregister`. */
 export async function catalogDeregister(context: Context, parsed: ParsedRequest): Promise<HttpResponse> {
-  const fields = bodyFields(parsed)
-  context.consistency.checkDatacenter(parsed.query.get('dc'))
+  // Without a service or check, the whole node is removed
+  const fields = strict(withKnownKeys(bodyFields(parsed), 'deregistration'))
+  context.consistency.checkDatacenter(fields.text('Datacenter') || parsed.query.get('dc'))
   const forwarded = await context.consistency.forwardCommand(parsed.request)
   if (forwarded !== undefined) return forwarded
   const node = fields.text('Node')
@@ -309,7 +311,7 @@ function readRegistration(fields: BodyFields, datacenter: string): Registration 
   const checks = [
     ...(fields.has('Check') ? [fields.value('Check')] : []),
     ...(fields.list('Checks') ?? []),
-  ].map(item => readCheck(readFields(item), name))
+  ].map(item => readCheck(strict(readFields(item)), name))
   return {
     node: readNode(fields, 'NodeMeta', datacenter),
     skipNodeUpdate: fields.boolean('SkipNodeUpdate'),

@@ -1,12 +1,7 @@
 import {createHash} from 'node:crypto'
 import {textOf} from '../../formats/byte-string.js'
 import type {HttpResponse} from '../backend.js'
-import {
-  DefinitionError,
-  isStatus,
-  readCheckDefinition,
-  readServiceDefinition,
-} from '../services/definitions.js'
+import {isStatus, readCheckDefinition, readServiceDefinition} from '../services/definitions.js'
 import type {CheckStatus} from '../services/definitions.js'
 import {withKnownKeys} from '../services/known-keys.js'
 import type {CatalogCheck, CatalogService} from '../state/records.js'
@@ -26,13 +21,7 @@ async function define(
   parsed: ParsedRequest,
   add: (fields: BodyFields) => void,
 ): Promise<HttpResponse> {
-  const fields = bodyFields(parsed)
-  try {
-    add(fields)
-  } catch (error) {
-    if (error instanceof DefinitionError) throw new HttpError(400, error.message)
-    throw error
-  }
+  add(bodyFields(parsed))
   await synced()
   return emptyResponse()
 }

@@ -66,12 +66,13 @@ const ALIAS_NODE_MS = 5000
 const DURATION_MS_MAX = 2 ** 31 - 1
 
 /** The same fields, but a value of the wrong type throws instead of counting as missing. */
-function strict(fields: BodyFields): BodyFields {
+export function strict(fields: BodyFields): BodyFields {
   const checked =
     <T>(read: (name: string) => T, type: string) =>
     (name: string): T => {
       const value = read(name)
-      if (fields.has(name) && JSON.stringify(value) !== JSON.stringify(fields.value(name)))
+      const given = fields.value(name) ?? value
+      if (given !== value && JSON.stringify(value) !== JSON.stringify(given))
         throw new DefinitionError(`${name} must be ${type}`)
       return value
     }
@@ -80,6 +81,7 @@ function strict(fields: BodyFields): BodyFields {
     text: checked(name => fields.text(name), 'a string'),
     number: checked(name => fields.number(name), 'a whole number'),
     boolean: checked(name => fields.boolean(name), 'true or false'),
+    list: checked(name => fields.list(name), 'a list'),
     texts: checked(name => fields.texts(name), 'a list of strings'),
     map: checked(name => fields.map(name), 'a map of strings'),
     object: name => strict(fields.object(name)),

@@ -83,3 +83,14 @@ t.test('a misspelled key is refused', async t => {
   t.match(await put('agent/check/register', {Name: 'c', TTL: '1h', Service: 'web'}), {status: 400})
   t.same(await get('agent/services'), {})
 })
+
+t.test('a wrong request to the catalog changes nothing', async t => {
+  const {put, get} = await serve(t)
+  const node = {Node: 'n', Address: '10.0.0.1'}
+  await put('catalog/register', {...node, Service: {Service: 'web', Port: 80}})
+  for (const wrong of [{ServceID: 'db'}, {ServiceID: 5}, {Datacenter: 'other'}])
+    t.not((await put('catalog/deregister', {...node, ...wrong})).status, 200)
+  for (const wrong of [{Service: {Service: 'web', Port: '81'}}, {Checks: {Name: 'c'}}, {Datacenter: 'other'}])
+    t.not((await put('catalog/register', {...node, ...wrong})).status, 200)
+  t.match(await get('catalog/service/web'), [{ServicePort: 80}])
+})
