@@ -18,7 +18,7 @@ export interface LocalService {
 export interface LocalCheck {
   readonly check: CatalogCheck
   readonly source: Source
-  /** Undefined for maintenance mode, which is a check without a probe. */
+  /** Undefined for a check without a probe, such as maintenance mode. */
   readonly definition: CheckDefinition | undefined
 }
 
@@ -141,6 +141,27 @@ export class LocalServices {
     if (probe.kind !== 'alias' || probe.node !== '') return void this.#aliases.delete(id)
     this.#aliases.add(id)
     this.#followAliases()
+  }
+
+  /** Adds a saved check that this agent cannot run. It is critical, because nobody knows whether its service works. */
+  addUnusableCheck(
+    {id, name, serviceId}: Pick<CheckDefinition, 'id' | 'name' | 'serviceId'>,
+    why: string,
+  ): void {
+    const service = this.#serviceOf(id, serviceId)
+    const check: CatalogCheck = {
+      ...NO_CHECK,
+      node: this.#deps.nodeName,
+      checkId: id,
+      name,
+      status: 'critical',
+      output: why,
+      serviceId,
+      serviceName: service?.service ?? '',
+      serviceTags: service?.tags ?? null,
+    }
+    this.#set({check, source: 'client', definition: undefined})
+    this.#deps.log('error', 'agent', `a saved check stays critical: ${why}`)
   }
 
   removeCheck(id: string): boolean {

@@ -78,11 +78,17 @@ export class SavedServices {
       local.setMaintenance(serviceId, true, record.text('Notes'))
       return id
     }
-    const check = readCheckDefinition(saved.object('ChkType'), {id, name: record.text('Name'), serviceId})
-    // The service may have failed while the agent was stopped
-    local.addCheck({...check, status: 'critical'}, 'client')
-    if (check.probe.kind === 'ttl')
-      local.reportTtl(id, check.status, '', statSync(path).mtimeMs + check.probe.ttlMs)
+    const known = {id, name: record.text('Name'), serviceId}
+    try {
+      const check = readCheckDefinition(saved.object('ChkType'), known)
+      // The service may have failed while the agent was stopped
+      local.addCheck({...check, status: 'critical'}, 'client')
+      if (check.probe.kind === 'ttl')
+        local.reportTtl(id, check.status, '', statSync(path).mtimeMs + check.probe.ttlMs)
+    } catch (error) {
+      if (!(error instanceof DefinitionError)) throw error
+      local.addUnusableCheck(known, error.message)
+    }
     return id
   }
 

@@ -70,3 +70,17 @@ t.test('a registration that cannot be saved is reported', async t => {
   agent.add({Name: 'web'})
   t.match(await agent.saved.settled(), {problem: /failed to save service:web: .*ENOTDIR/})
 })
+
+t.test('a saved check that cannot run is critical', async t => {
+  const directory = t.testdir()
+  const before = start(t, directory)
+  const types = {script: {ScriptArgs: ['true']}, udp: {UDP: 'localhost:53'}}
+  for (const [Name, type] of Object.entries(types)) {
+    before.add({Name})
+    const saved = {Check: {CheckID: Name, Name, ServiceID: Name}, ChkType: {...type, Interval: 1e9}}
+    writeFileSync(join(directory, 'checks', Name), JSON.stringify(saved))
+  }
+  const {local} = await (await before.restart()).restart()
+  t.match(local.checksOf('script'), [{status: 'critical', output: /enable_script_checks/}])
+  t.match(local.checksOf('udp'), [{status: 'critical', output: /does not support UDP/}])
+})
