@@ -46,6 +46,7 @@ export class SavedServices {
     const local = this.#local
     this.#read('service', saved => {
       const definition = readServiceDefinition(saved.object('Service'), local.nodeName)
+      if (local.services.get(definition.service.id)?.source === 'config') return undefined
       if (!local.services.has(definition.service.id)) local.addService(definition, 'client')
       return definition.service.id
     })
@@ -53,7 +54,7 @@ export class SavedServices {
     this.#read('report', saved => {
       const [id, status] = [saved.text('CheckID'), saved.text('Status')]
       if (isStatus(status)) local.reportTtl(id, status, saved.text('Output'), saved.number('Expires') * 1000)
-      return id
+      return local.checks.has(id) ? id : undefined
     })
     local.onChange(change => {
       if (change.startsWith('status:')) return
@@ -69,10 +70,11 @@ export class SavedServices {
     return this.#lastRound
   }
 
-  #restoreCheck(saved: BodyFields, path: string): string {
+  #restoreCheck(saved: BodyFields, path: string): string | undefined {
     const local = this.#local
     const record = saved.object('Check')
     const [id, serviceId] = [record.text('CheckID'), record.text('ServiceID')]
+    if (local.checks.get(id)?.source === 'config' || this.#isGone(serviceId)) return undefined
     if (local.checks.has(id)) return id
     if (id === maintenanceId(serviceId)) {
       local.setMaintenance(serviceId, true, record.text('Notes'))
@@ -92,8 +94,14 @@ export class SavedServices {
     return id
   }
 
-  /** Reads all files of a kind. `add` returns the ID of what a file contains. */
-  #read(kind: Kind, add: (saved: BodyFields, path: string) => string): void {
+  /** A service whose file this agent cannot use is not gone. */
+  #isGone(serviceId: string): boolean {
+    if (serviceId === '' || this.#local.services.has(serviceId)) return false
+    return !existsSync(join(this.#directory('service'), sha256Hex(serviceId)))
+  }
+
+  /** Reads all files of a kind. `add` returns the ID of what a file contains, or undefined to delete the file. */
+  #read(kind: Kind, add: (saved: BodyFields, path: string) => string | undefined): void {
     const directory = this.#directory(kind)
     mkdirSync(directory, {recursive: true, mode: 0o755})
     for (const entry of readdirSync(directory, {withFileTypes: true})) {
@@ -101,9 +109,10 @@ export class SavedServices {
       if (entry.name.endsWith('.tmp')) rmSync(path, {force: true})
       if (!entry.isFile() || !existsSync(path)) continue
       try {
-        const name = sha256Hex(add(readFields(JSON.parse(readFileSync(path, 'utf8')) as unknown), path))
+        const id = add(readFields(JSON.parse(readFileSync(path, 'utf8')) as unknown), path)
+        if (id === undefined) rmSync(path)
         // Old versions of Consul use another hash. Under that name the file would never be deleted.
-        if (name !== entry.name) renameSync(path, join(directory, name))
+        else if (sha256Hex(id) !== entry.name) renameSync(path, join(directory, sha256Hex(id)))
       } catch (error) {
         if (!(error instanceof DefinitionError) && !(error instanceof SyntaxError)) throw error
         this.#log('error', 'agent', `ignoring ${path}: ${error.message}`)

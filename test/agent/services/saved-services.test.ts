@@ -7,10 +7,14 @@ import {readServiceDefinition} from '../../../src/agent/services/definitions.js'
 import {LocalServices} from '../../../src/agent/services/local-services.js'
 import {SavedServices} from '../../../src/agent/services/saved-services.js'
 
-function start(t: Test, directory: string) {
+function start(t: Test, directory: string, configured: readonly string[] = []) {
   const log = (): void => undefined
   const local = new LocalServices({nodeName: 'n', scriptsFrom: [], log, ask: () => Promise.resolve(null)})
   t.teardown(() => local.stop())
+  local.applyConfig(
+    configured.map(Name => readServiceDefinition(readFields({Name}), 'n')),
+    [],
+  )
   const saved = new SavedServices(directory, local, log)
   saved.restore()
   return {
@@ -83,4 +87,15 @@ t.test('a saved check that cannot run is critical', async t => {
   const {local} = await (await before.restart()).restart()
   t.match(local.checksOf('script'), [{status: 'critical', output: /enable_script_checks/}])
   t.match(local.checksOf('udp'), [{status: 'critical', output: /does not support UDP/}])
+})
+
+t.test('nothing comes back of a service that was removed from the config files', async t => {
+  const directory = t.testdir()
+  const first = start(t, directory)
+  first.add({Name: 'web', Check: {TTL: '1h'}})
+  await first.saved.settled()
+  const without = await start(t, directory, ['web']).restart()
+  t.equal(without.local.services.size, 0)
+  without.add({Name: 'web'})
+  t.equal((await without.restart()).local.checks.size, 0)
 })
