@@ -15,6 +15,8 @@ export type Probe =
       readonly method: string
       readonly headers: Readonly<Record<string, readonly string[]>>
       readonly body: string
+      readonly disableRedirects?: boolean
+      readonly serverName?: string
       readonly skipVerify: boolean
     }
   | {readonly kind: 'tcp'; readonly address: string}
@@ -222,11 +224,12 @@ function readProbe(
   const unsupported = UNSUPPORTED.find(field => fields.text(field) !== '')
   if (unsupported !== undefined)
     fail(`this agent does not support ${unsupported} checks; use args, http or tcp`)
+  if (fields.boolean('TCPUseTLS')) fail('this agent does not support TLS for TCP checks')
   const script = fields.text('Script')
   const args = fields.texts('Args') ?? fields.texts('ScriptArgs') ?? []
   if (args.length > 0) return {kind: 'script', args}
   if (script !== '') return {kind: 'script', args: ['/bin/sh', '-c', script]}
-  const url = fields.text('HTTP')
+  const url = fields.text('HTTP').replace(/^(https?:\/\/):(?=\d+(?:\/|$))/, '$1localhost:')
   if (url !== '') {
     if (!/^https?:\/\//.test(url) || !URL.canParse(url)) fail(`${url} is not an HTTP URL`)
     const headers = fields.object('Header')
@@ -236,6 +239,8 @@ function readProbe(
       method: fields.text('Method') || 'GET',
       headers: Object.fromEntries(headers.names().map(name => [name, headers.texts(name) ?? []])),
       body: fields.text('Body'),
+      disableRedirects: fields.boolean('DisableRedirects'),
+      serverName: fields.text('TLSServerName'),
       skipVerify: fields.boolean('TLSSkipVerify'),
     }
   }
@@ -279,6 +284,8 @@ export function checkTypeJson(check: CheckDefinition): Readonly<Record<string, u
           Method: probe.method,
           Header: probe.headers,
           Body: probe.body,
+          DisableRedirects: probe.disableRedirects,
+          TLSServerName: probe.serverName,
           TLSSkipVerify: probe.skipVerify,
         }
       : undefined),

@@ -10,7 +10,6 @@ export interface ProbeResult {
 
 /** How much of a check's output is kept (`check_output_max_size` in Consul). */
 const OUTPUT_BYTES_MAX = 4096
-const USER_AGENT = 'quorate health check'
 
 /** Cuts output to the size that the catalog keeps. */
 export function limited(output: string): string {
@@ -94,7 +93,7 @@ function killGroup(pid: number): void {
 }
 
 function openTcp(address: string, signal: AbortSignal): Promise<ProbeResult> {
-  const at = parseHostPort(address)
+  const at = parseHostPort(address.replace(/^:/, 'localhost:'))
   if (at === undefined) throw new Error(`${address} is not an address with a port`)
   return new Promise((resolve, reject) => {
     const socket = connect({host: at.host, port: at.port, signal})
@@ -107,35 +106,21 @@ function openTcp(address: string, signal: AbortSignal): Promise<ProbeResult> {
 }
 
 /** A 2xx answer is passing, 429 is warning, and any other is critical. */
-async function askHttp(
-  {url, method, headers, body, skipVerify}: Probe & {readonly kind: 'http'},
-  signal: AbortSignal,
-): Promise<ProbeResult> {
+async function askHttp(probe: Probe & {readonly kind: 'http'}, signal: AbortSignal): Promise<ProbeResult> {
   // Only agents with such checks load this
-  const {Agent, fetch} = await import('undici')
-  const dispatcher = new Agent({connect: {rejectUnauthorized: !skipVerify}, pipelining: 0})
-  const response = await fetch(url, {
-    method,
-    headers: [
-      ['User-Agent', USER_AGENT],
-      ...Object.entries(headers).flatMap(([name, values]) => values.map(value => [name, value])),
-    ] as [string, string][],
-    ...(body === '' ? {} : {body}),
-    dispatcher,
-    signal,
-  })
-  const {status, statusText} = response
+  const response = await (await import('./http-probe.js')).finalResponse(probe, signal)
+  const {statusCode: status = 0, statusMessage = ''} = response
   const chunks: Uint8Array[] = []
   let length = 0
-  for await (const chunk of response.body ?? []) {
+  for await (const chunk of response) {
     chunks.push(chunk as Uint8Array)
     length += (chunk as Uint8Array).length
     if (length > OUTPUT_BYTES_MAX) break
   }
-  void dispatcher.destroy()
+  signal.throwIfAborted()
   const text = Buffer.concat(chunks).toString()
   return {
-    status: response.ok ? 'passing' : status === 429 ? 'warning' : 'critical',
-    output: limited(`HTTP ${method} ${url}: ${status} ${statusText} Output: ${text}`),
+    status: status >= 200 && status < 300 ? 'passing' : status === 429 ? 'warning' : 'critical',
+    output: limited(`HTTP ${probe.method} ${probe.url}: ${status} ${statusMessage} Output: ${text}`),
   }
 }

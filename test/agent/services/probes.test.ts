@@ -3,6 +3,8 @@ import type {AddressInfo} from 'node:net'
 import {setFlagsFromString} from 'node:v8'
 import {runInNewContext} from 'node:vm'
 import t from 'tap'
+import {readFields} from '../../../src/agent/http/body.js'
+import {readCheckDefinition} from '../../../src/agent/services/definitions.js'
 import {limited, runProbe} from '../../../src/agent/services/probes.js'
 
 const never = new AbortController().signal
@@ -76,4 +78,30 @@ t.test('the timeout of a check survives a garbage collection', async t => {
   const result = script('sleep 20', 200)
   setTimeout(runInNewContext('gc') as () => void, 10)
   t.match(await result, {status: 'critical'})
+})
+
+t.test('a check asks exactly what its definition says', async t => {
+  const server = createServer(({url, headers}, response) => {
+    if (url === '/hang') return void response.write('x')
+    const isRefused = headers.host === 'sick' || (url === '/private' && headers.authorization === undefined)
+    response.writeHead(url === '/moved' ? 302 : isRefused ? 503 : 200, {Location: '/'}).end()
+  })
+  await new Promise<void>(resolve => void server.listen(0, '127.0.0.1', resolve))
+  t.teardown(() => server.close())
+  const {port} = server.address() as AddressInfo
+  const status = async (json: object) => {
+    const {probe, timeoutMs} = readCheckDefinition(readFields({name: 'c', interval: '1s', ...json}))
+    return probe.kind === 'http' || probe.kind === 'tcp'
+      ? (await runProbe(probe, timeoutMs, never)).status
+      : ''
+  }
+  const http = `http://127.0.0.1:${port}`
+  t.equal(await status({http, header: {Host: ['sick']}}), 'critical')
+  t.equal(await status({http: `${http}/moved`}), 'passing')
+  t.equal(await status({http: `${http}/moved`, disable_redirects: true}), 'critical')
+  t.equal(await status({http: `${http}/hang`, timeout: '50ms'}), 'critical')
+  t.equal(await status({http: `http://a:b@127.0.0.1:${port}/private`, body: 'x'}), 'passing')
+  t.equal(await status({http: `http://:${port}`}), 'passing')
+  t.equal(await status({tcp: `:${port}`}), 'passing')
+  await t.rejects(status({tcp: `:${port}`, tcp_use_tls: true}), /does not support TLS/)
 })
