@@ -36,6 +36,8 @@ export class CatalogSync {
   readonly #changed = new Set<ChangedItem>()
   /** The checks that were sent, by ID. */
   readonly #sent = new Map<string, CatalogCheck>()
+  /** The service of each check, until the removal of the check is sent. */
+  readonly #serviceOf = new Map<ChangedItem, ChangedItem>()
   #isRunning = false
   #stopped = false
   #needsComparison = true
@@ -47,6 +49,8 @@ export class CatalogSync {
     this.#deps = deps
     deps.local.onChange(change => {
       const item = `${change.startsWith('service:') ? 'service' : 'check'}:${idOf(change)}` as const
+      const added = change.startsWith('check:') ? deps.local.checks.get(idOf(change)) : undefined
+      if (added !== undefined) this.#serviceOf.set(item, `service:${added.check.serviceId}`)
       // The output can change with each run, and each write goes to all servers. The next comparison sends it.
       if (this.#hasOnlyNewOutput(item)) return
       this.#changed.add(item)
@@ -88,7 +92,7 @@ export class CatalogSync {
     try {
       while (!this.#stopped && (this.#needsComparison || this.#changed.size > 0)) {
         if (this.#needsComparison) await this.#compareOnce()
-        const sends = [...this.#changed].slice(0, AT_ONCE_MAX).map(item => this.#send(item))
+        const sends = this.#nextItems().map(item => this.#send(item))
         // After a failure, no older request may overtake the next attempt
         await Promise.allSettled(sends)
         await Promise.all(sends)
@@ -105,6 +109,17 @@ export class CatalogSync {
     } finally {
       this.#isRunning = false
     }
+  }
+
+  /** A check waits for its service. If it were removed first, a failing service would be healthy for a moment. */
+  #nextItems(): readonly ChangedItem[] {
+    const items: ChangedItem[] = []
+    for (const item of this.#changed) {
+      const service = this.#serviceOf.get(item)
+      if (service === undefined || !this.#changed.has(service)) items.push(item)
+      if (items.length === AT_ONCE_MAX) break
+    }
+    return items
   }
 
   async #compareOnce(): Promise<void> {
@@ -137,7 +152,7 @@ export class CatalogSync {
       ask('GET', `/v1/health/node/${node}`),
     ])) as [
       {readonly Node: object; readonly Services?: Readonly<Record<string, CatalogServiceJson>>} | null,
-      readonly {readonly CheckID: string}[] | null,
+      readonly {readonly CheckID: string; readonly ServiceID: string}[] | null,
     ]
     // The leader registers the node first
     if (found === null) throw new Error('the leader has not registered this node yet')
@@ -161,8 +176,11 @@ export class CatalogSync {
       const there = known.get(id)
       if (there === undefined || !isSame(there, checkJson(check))) this.#changed.add(`check:${id}`)
     }
-    for (const id of known.keys())
-      if (id !== SERF_HEALTH && !local.checks.has(id)) this.#changed.add(`check:${id}`)
+    for (const [id, {ServiceID}] of known) {
+      if (id === SERF_HEALTH || local.checks.has(id)) continue
+      this.#changed.add(`check:${id}`)
+      this.#serviceOf.set(`check:${id}`, `service:${ServiceID}`)
+    }
   }
 
   async #send(item: ChangedItem): Promise<void> {
@@ -189,8 +207,10 @@ export class CatalogSync {
       }
       const check = local.checks.get(id)?.check
       this.#sent.delete(id)
-      if (check === undefined)
+      if (check === undefined) {
+        this.#serviceOf.delete(item)
         return void (await ask('PUT', '/v1/catalog/deregister', {Node: nodeName, CheckID: id}))
+      }
       // It goes with its service
       if (this.#changed.has(`service:${check.serviceId}`)) return
       this.#sent.set(id, check)

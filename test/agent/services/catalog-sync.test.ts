@@ -1,4 +1,5 @@
 import t, {type Test} from 'tap'
+import {checkedInstances} from '../../../src/agent/state/catalog-queries.js'
 import {serveAlone} from '../http/single-server.js'
 
 async function serve(t: Test) {
@@ -93,4 +94,21 @@ t.test('a wrong request to the catalog changes nothing', async t => {
   for (const wrong of [{Service: {Service: 'web', Port: '81'}}, {Checks: {Name: 'c'}}, {Datacenter: 'other'}])
     t.not((await put('catalog/register', {...node, ...wrong})).status, 200)
   t.match(await get('catalog/service/web'), [{ServicePort: 80}])
+})
+
+t.test('no log entry leaves a service without checks while it is replaced or removed', async t => {
+  const {backend, put} = await serve(t)
+  const machine = backend.machine!
+  const apply = machine.apply.bind(machine)
+  let unchecked = 0
+  machine.apply = (...entry) => {
+    const result = apply(...entry)
+    for (const {checks} of checkedInstances(machine.tables, 'web', []))
+      if (checks.every(({status}) => status === 'passing')) unchecked++
+    return result
+  }
+  for (const CheckID of ['a', 'b'])
+    await put(`${REGISTER}?replace-existing-checks`, {Name: 'web', Check: {CheckID, TTL: '1h'}})
+  await put('agent/service/deregister/web')
+  t.equal(unchecked, 0)
 })
