@@ -274,16 +274,23 @@ export class LocalServices {
 
   /** Updates the alias checks of services of this agent. */
   #followAliases(): void {
-    for (const id of this.#aliases) {
+    for (const id of this.#aliases) this.#report(id, worstOf(this.#followedBy(id)))
+  }
+
+  /** The checks behind an alias, also through other aliases. Each counts once, because aliases can form a loop. */
+  #followedBy(aliasId: string): readonly Pick<CatalogCheck, 'name' | 'status'>[] {
+    const followed = []
+    const aliases = new Set([aliasId])
+    for (const id of aliases) {
       const probe = this.#checks.get(id)?.definition?.probe
       if (probe?.kind !== 'alias') continue
-      const followed = this.checksOf(probe.service).filter(({checkId}) => checkId !== id)
-      const missing = {
-        status: 'critical',
-        output: `There is no service with the ID ${probe.service}.`,
-      } as const
-      this.#report(id, this.#services.has(probe.service) ? worstOf(followed) : missing)
+      if (!this.#services.has(probe.service))
+        followed.push({name: `Service '${probe.service}' exists`, status: 'critical'})
+      for (const check of this.checksOf(probe.service))
+        if (this.#aliases.has(check.checkId)) aliases.add(check.checkId)
+        else followed.push(check)
     }
+    return followed
   }
 
   /** Removes services that were critical for too long. */
@@ -303,7 +310,7 @@ export class LocalServices {
 
   #changed(change: LocalChange): void {
     for (const listener of this.#listeners) listener(change)
-    // An alias does not update other aliases, because they can form a loop
+    // No alias depends on the status of another one
     if (change.startsWith('service:') || !this.#aliases.has(idOf(change))) this.#followAliases()
   }
 }

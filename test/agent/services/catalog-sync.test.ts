@@ -112,3 +112,13 @@ t.test('no log entry leaves a service without checks while it is replaced or rem
   await put('agent/service/deregister/web')
   t.equal(unchecked, 0)
 })
+
+t.test('an alias of an alias fails with the service behind it', async t => {
+  const {put, get} = await serve(t)
+  await put(REGISTER, {Name: 'a', Check: {AliasService: 'b'}})
+  await put(REGISTER, {Name: 'b', Check: {AliasService: 'c'}})
+  for (const Name of ['c', 'other']) await put(REGISTER, {Name})
+  t.match(await get('health/checks/a'), [{Status: 'passing'}])
+  await put('agent/service/maintenance/c?enable=true')
+  t.match(await get('health/checks/a'), [{Status: 'critical'}])
+})
