@@ -11,8 +11,9 @@ export class CheckMonitor {
   /** Ends the current run. */
   #abort: AbortController | undefined
   #timer: NodeJS.Timeout | undefined
-  #passes = 0
-  #failures = 0
+  // The first result counts at once, because the initial status is only a guess
+  #passes = Infinity
+  #failures = Infinity
   #lastOutput = ''
 
   constructor(
