@@ -132,12 +132,17 @@ const ROUTES: ReadonlyMap<string, Route> = new Map([
   ['/v1/event/list', {methods: GET, handler: listEvents}],
 ])
 
+const PATH_LENGTH_MAX = Math.max(...[...ROUTES.keys()].map(path => path.length))
+
 /** Finds the endpoint of a path, with its argument. */
 export function findRoute(path: string): {readonly route: Route; readonly rest: string} | undefined {
-  // KV requests are the most frequent. A key may contain slashes, other arguments may not.
-  const slash = path.startsWith('/v1/kv/') ? 6 : path.lastIndexOf('/')
   const exact = ROUTES.get(path)
-  if (exact !== undefined && slash !== 6) return {route: exact, rest: ''}
-  const route = ROUTES.get(path.slice(0, slash + 1))
-  return route === undefined ? undefined : {route, rest: path.slice(slash + 1)}
+  if (exact !== undefined) return {route: exact, rest: ''}
+  // An argument may contain slashes, so the longest endpoint wins. KV requests are the most frequent.
+  const last = path.startsWith('/v1/kv/') ? 6 : path.lastIndexOf('/', PATH_LENGTH_MAX)
+  for (let slash = last; slash > 0; slash = path.lastIndexOf('/', slash - 1)) {
+    const route = ROUTES.get(path.slice(0, slash + 1))
+    if (route !== undefined) return {route, rest: path.slice(slash + 1)}
+  }
+  return undefined
 }

@@ -122,3 +122,11 @@ t.test('an alias of an alias fails with the service behind it', async t => {
   await put('agent/service/maintenance/c?enable=true')
   t.match(await get('health/checks/a'), [{Status: 'critical'}])
 })
+
+t.test('an ID can contain slashes', async t => {
+  const {put, get} = await serve(t)
+  await put(REGISTER, {Name: 'web', ID: 'shop/web', Check: {TTL: '1h'}})
+  t.match(await put('agent/check/pass/service:shop/web'), {status: 200})
+  await put('agent/service/deregister/shop%2Fweb')
+  t.same(await get('agent/services'), {})
+})
