@@ -14,6 +14,7 @@ import {serviceIndex} from '../state/catalog.js'
 import {
   checkedInstances,
   checksInState,
+  checksOnNodesWith,
   instancesAt,
   instancesWith,
   nodeChecks,
@@ -217,10 +218,19 @@ function checksQuery(
   asks: Partial<RpcQuery>,
   pick: (tables: Tables) => readonly CatalogCheck[],
 ): Promise<HttpResponse> {
+  const nodeMeta = asks.node === undefined ? wantedNodeMeta(parsed) : null
   return catalogQuery(context, parsed, {
     watched: ['checks'],
-    run: tables => ({index: tables.maxIndex('checks'), found: () => pick(tables)}),
-    rpc: {method, argument: asks, field: 'HealthChecks', read: reader => readList(reader, readCheckRecord)},
+    run: tables => ({
+      index: tables.maxIndex('checks'),
+      found: () => checksOnNodesWith(tables, pick(tables), nodeMeta),
+    }),
+    rpc: {
+      method,
+      argument: {...asks, nodeMeta},
+      field: 'HealthChecks',
+      read: reader => readList(reader, readCheckRecord),
+    },
     json: (checks, wanted) => checks.map(checkJson).filter(wanted),
   })
 }

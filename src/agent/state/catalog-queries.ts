@@ -76,3 +76,13 @@ export const serviceChecks = (tables: Tables, name: string): readonly CatalogChe
 /** The checks with this status; `any` returns all. */
 export const checksInState = (tables: Tables, state: string): readonly CatalogCheck[] =>
   valuesWithPrefix(tables.checks, '').filter(check => state === 'any' || check.status === state)
+
+/** The checks of the nodes whose meta has all these pairs. */
+export const checksOnNodesWith = (
+  tables: Tables,
+  checks: readonly CatalogCheck[],
+  meta: TextMap | null,
+): readonly CatalogCheck[] =>
+  meta === null
+    ? checks
+    : checks.filter(({node}) => hasPairs(tables.nodes.get(nodeKey(node))?.value.meta ?? null, meta))

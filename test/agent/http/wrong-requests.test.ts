@@ -15,6 +15,7 @@ t.test('nodes and services are filtered by the meta of the node', async t => {
       Address: '10.0.0.1',
       NodeMeta: {rack, zone: 'z'},
       Service: {Service: `web-${rack}`},
+      Check: {Name: 'c', ServiceID: `web-${rack}`},
     }
     t.equal((await ask('PUT', '/v1/catalog/register', JSON.stringify(body))).status, 200)
   }
@@ -23,6 +24,8 @@ t.test('nodes and services are filtered by the meta of the node', async t => {
   t.same(await nodes('node-meta=rack:b'), ['n2'])
   t.same(await nodes('node-meta=zone:z&node-meta=rack:a'), ['n1'])
   t.same(await nodes('node-meta=rack:c'), [])
+  t.match((await ask('GET', '/v1/health/state/any?node-meta=rack:b')).json(), {length: 1, 0: {Node: 'n2'}})
+  t.same((await ask('GET', '/v1/health/checks/web-a?node-meta=rack:b')).json(), [])
   t.same((await ask('GET', '/v1/catalog/services?node-meta=rack:a')).json(), {'web-a': []})
   t.same((await ask('GET', '/v1/catalog/service/web-a?node-meta=rack:b')).json(), [])
   t.match((await ask('GET', '/v1/health/service/web-b?node-meta=rack:b')).json(), [{Node: {Node: 'n2'}}])

@@ -1,4 +1,5 @@
 import {
+  hasPairs,
   writeCheckServiceNode,
   writeList,
   writeNodeServices,
@@ -11,6 +12,7 @@ import {serviceIndex} from '../../state/catalog.js'
 import {
   checkedInstances,
   checksInState,
+  checksOnNodesWith,
   instancesAt,
   instancesWith,
   nodeChecks,
@@ -55,7 +57,7 @@ const checksBy = (pick: (tables: Tables, query: RpcQuery) => readonly CatalogChe
   watch: watching('checks'),
   run: (tables, query) => ({
     index: tables.maxIndex('checks'),
-    write: to => writeList(to, pick(tables, query), writeCheck),
+    write: to => writeList(to, checksOnNodesWith(tables, pick(tables, query), query.nodeMeta), writeCheck),
   }),
 })
 
@@ -92,12 +94,16 @@ export const CATALOG_QUERIES: Readonly<Record<string, QueryMethod>> = {
   'Catalog.ServiceNodes': {
     field: 'ServiceNodes',
     watch: watching('services', 'nodes'),
-    run: (tables, {service, serviceAddress, tags}) => ({
+    run: (tables, {service, serviceAddress, tags, nodeMeta}) => ({
       index: serviceIndex(tables, service, false),
       write: to => {
         const isByAddress = serviceAddress !== ''
         const found = isByAddress ? instancesAt(tables, serviceAddress) : instancesWith(tables, service, tags)
-        writeList(to, found, writeServiceNode)
+        writeList(
+          to,
+          found.filter(({node}) => hasPairs(node.meta, nodeMeta)),
+          writeServiceNode,
+        )
       },
     }),
   },
@@ -109,9 +115,14 @@ export const CATALOG_QUERIES: Readonly<Record<string, QueryMethod>> = {
   'Health.ServiceNodes': {
     field: 'Nodes',
     watch: watching('services', 'nodes', 'checks'),
-    run: (tables, {service, tags}) => ({
+    run: (tables, {service, tags, nodeMeta}) => ({
       index: serviceIndex(tables, service, true),
-      write: to => writeList(to, checkedInstances(tables, service, tags), writeCheckServiceNode),
+      write: to =>
+        writeList(
+          to,
+          checkedInstances(tables, service, tags).filter(({node}) => hasPairs(node.meta, nodeMeta)),
+          writeCheckServiceNode,
+        ),
     }),
   },
 }
