@@ -75,6 +75,12 @@ export const REFUSED_SETTINGS: ReadonlyMap<string, string> = new Map([
     'auto_encrypt.allow_tls',
     'auto_config.enabled',
   ].map(key => [key, 'this agent does not support TLS'] as const),
+  ...[
+    'http_config.allow_write_http_from',
+    'http_config.block_endpoints',
+    'serf_lan_allowed_cidrs',
+    'serf_wan_allowed_cidrs',
+  ].map(key => [key, 'this agent cannot restrict access'] as const),
 ])
 
 /**
@@ -98,7 +104,7 @@ export const UNUSED_SETTINGS: ReadonlySet<string> = new Set(
    ports.expose_max_port ports.expose_min_port ports.proxy_max_port ports.proxy_min_port ports.sidecar_max_port
    ports.sidecar_min_port primary_datacenter primary_gateways primary_gateways_interval raft_boltdb raft_logstore
    reporting rpc segment segment_limit
-   segment_name_limit segments serf_lan_allowed_cidrs serf_wan_allowed_cidrs server_name
+   segment_name_limit segments server_name
    server_rejoin_age_max session_ttl_min snapshot_agent statsd_addr statsite_addr statsite_prefix
    sync_coordinate_interval_min sync_coordinate_rate_target tagged_addresses telemetry tls
    tls_cipher_suites tls_min_version tls_prefer_server_cipher_suites translate_wan_addrs ui ui_config ui_content_path

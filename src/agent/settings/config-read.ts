@@ -204,5 +204,6 @@ function single(node: ConfigNode): ConfigNode {
 
 function isOn(node: ConfigNode): boolean {
   if (node.kind === 'scalar') return node.value !== false && node.value !== ''
+  if (node.kind === 'list') return node.items.length > 0
   return node.kind !== 'null'
 }

@@ -262,7 +262,7 @@ export const AGENT_FLAGS: readonly AgentFlag[] = [
   ),
   ...[
     ...['ui-dir', 'ui-content-path', 'alt-domain', 'segment', 'primary-gateway'],
-    ...['allow-write-http-from', 'check_output_max_size', 'serf-lan-allowed-cidrs', 'serf-wan-allowed-cidrs'],
+    'check_output_max_size',
     ...[
       'log-rotate-bytes',
       'log-rotate-duration',

@@ -230,3 +230,9 @@ t.test(
     t.same(hcl(keys.join('\n')).problems, [])
   },
 )
+
+t.test('a restriction of access is refused, because it would have no effect', async t => {
+  t.match(hcl('http_config { block_endpoints = ["/v1/kv"] }').problems, [/cannot restrict access/])
+  t.match(hcl('serf_lan_allowed_cidrs = ["10.0.0.0/8"]').problems, [/cannot restrict access/])
+  t.same(hcl('http_config { block_endpoints = [], use_cache = true }').problems, [])
+})
