@@ -1,3 +1,5 @@
+import {RETRY_JOIN_BLOCKS} from './config-keys.js'
+
 /** A flag of `quorate agent`, with the name that `consul agent` uses. */
 export interface AgentFlag {
   readonly name: string
@@ -91,6 +93,15 @@ export const AGENT_FLAGS: readonly AgentFlag[] = [
     'ADDRESS',
   ),
   flag('JOINING', 'texts', 'retry-join', 'retry_join', 'Agent to join. Retry until one answers.', 'ADDRESS'),
+  ...Object.entries(RETRY_JOIN_BLOCKS).flatMap(([cloud, names]) =>
+    names
+      // Every user of the host can read flags
+      .filter(name => !name.includes('access_key'))
+      .map(name => {
+        const path = `retry_join_${cloud}.${name}`
+        return flag('JOINING', 'text', path.replace(/[_.]/g, '-'), path, `Sets ${path}.`, 'TEXT')
+      }),
+  ),
   flag(
     'JOINING',
     'texts',

@@ -1,4 +1,5 @@
 import t from 'tap'
+import {AGENT_FLAGS} from '../../../src/agent/settings/flags.js'
 import {parseAgentFlags} from '../../../src/agent/settings/command-line.js'
 import {readAgentConfig} from '../../../src/agent/settings/config-read.js'
 import {AgentSettings} from '../../../src/agent/settings/config.js'
@@ -235,4 +236,10 @@ t.test('a restriction of access is refused, because it would have no effect', as
   t.match(hcl('http_config { block_endpoints = ["/v1/kv"] }').problems, [/cannot restrict access/])
   t.match(hcl('serf_lan_allowed_cidrs = ["10.0.0.0/8"]').problems, [/cannot restrict access/])
   t.same(hcl('http_config { block_endpoints = [], use_cache = true }').problems, [])
+})
+
+t.test('the blocks for EC2 and GCE have the flags of Consul 0.7', async t => {
+  const paths = Object.fromEntries(AGENT_FLAGS.map(({name, path}) => [name, path]))
+  t.equal(paths['retry-join-ec2-tag-key'], 'retry_join_ec2.tag_key')
+  t.equal(paths['retry-join-gce-tag-value'], 'retry_join_gce.tag_value')
 })
