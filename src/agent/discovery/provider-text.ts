@@ -47,6 +47,9 @@ export function parseProvider(text: string): Provider | string {
     const hint = similar === undefined ? `it has ${names.join(', ')}` : `did you mean ${similar}?`
     return `provider ${provider} has no setting ${unknown.slice(0, 40)}; ${hint}`
   }
+  // A failed request would write the password to the log
+  if ([rest['address'], rest['endpoint']].some(url => url?.includes('@')))
+    return `provider ${provider} takes no user or password in its address`
   const missing = known.find(name => name.endsWith('!') && !rest[name.slice(0, -1)])
   return missing === undefined
     ? {name: provider, settings: rest}

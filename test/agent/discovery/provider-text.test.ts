@@ -28,3 +28,10 @@ t.test('a provider that cannot be used is refused with the reason, without its v
   refused('provider=aws secret_access_key=SECRET SECRET', /write a provider as/)
   refused('provider=aws secret_access_key="SECRET', /write a provider as/)
 })
+
+t.test('a password in an address is refused and not repeated', async t => {
+  t.equal(
+    parseProvider('provider=etcd-kv address=me:secret@host:2379'),
+    'provider etcd-kv takes no user or password in its address',
+  )
+})
