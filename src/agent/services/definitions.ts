@@ -96,7 +96,8 @@ export function readServiceDefinition(json: BodyFields, node: string): ServiceDe
   // Consul saves the name as `Service`
   const name = fields.text('Name') || fields.text('Service')
   if (name === '') throw new DefinitionError('a service needs a name')
-  if (fields.text('Kind') !== '' || fields.object('Connect').names().length > 0)
+  const connect = fields.object('Connect')
+  if (fields.text('Kind') !== '' || connect.boolean('Native') || connect.has('SidecarService'))
     throw new DefinitionError(`service ${name}: this agent does not support Connect`)
   const id = fields.text('ID') || name
   const port = fields.number('Port')
@@ -174,7 +175,7 @@ export function readCheckDefinition(
   known?: Pick<CheckDefinition, 'id' | 'name' | 'serviceId'>,
 ): CheckDefinition {
   const fields = strict(json)
-  const name = fields.text('Name') || (known?.name ?? '')
+  const name = fields.text('Name') || (known?.name ?? fields.text('ID'))
   const id = fields.text('CheckID') || fields.text('ID') || (known?.id ?? name)
   if (name === '' || id === '') throw new DefinitionError('a check needs a name')
   const fail = (why: string): never => {

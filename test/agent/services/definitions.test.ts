@@ -67,3 +67,8 @@ t.test('a check is the same after it was saved in the format of Consul', async t
     t.same(readCheckDefinition(readFields(saved)), definition)
   }
 })
+
+t.test('a check needs no name besides its ID, and Connect can be turned off', async t => {
+  t.match(check({name: '', id: 'disk', ttl: '1h'}), {id: 'disk', name: 'disk'})
+  t.match(service({name: 'web', connect: {native: false}}), {service: {id: 'web'}})
+})
