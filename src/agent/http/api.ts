@@ -113,7 +113,7 @@ export class HttpApi {
       return await this.#dispatch(parseRequest(request))
     } catch (error) {
       if (error instanceof HttpError) return textResponse(error.status, error.message, error.headers)
-      if (error instanceof DefinitionError) return textResponse(400, error.message)
+      if (error instanceof DefinitionError) return textResponse(error.status, error.message)
       this.#logError(
         `http: ${request.method} failed: ${error instanceof Error ? error.message : String(error)}`,
       )

@@ -169,6 +169,7 @@ export async function serviceMaintenance(
   rest: string,
 ): Promise<HttpResponse> {
   const id = textOf(rest)
+  if (id === '') throw new HttpError(400, 'Missing service ID')
   if (!context.local.services.has(id)) throw unknownId('service', id)
   return setMaintenance(context, parsed, id)
 }
@@ -208,6 +209,8 @@ export async function serviceHealthById(
 ): Promise<HttpResponse> {
   const id = textOf(rest)
   const service = local.services.get(id)?.service
+  if (service === undefined && query.get('format') !== 'text')
+    return jsonResponse({AggregatedStatus: 'critical', Service: null, Checks: null}, query, {}, 404)
   if (service === undefined) return textResponse(404, `ServiceId ${id} not found`)
   const checks = [...local.checksOf(id), ...local.checksOf('')]
   const {status, code} = healthOf(checks)
@@ -224,7 +227,8 @@ export async function serviceHealthByName(
 ): Promise<HttpResponse> {
   const name = textOf(rest)
   const found = [...local.services.values()].filter(({service}) => service.service === name)
-  if (found.length === 0) return textResponse(404, 'critical')
+  if (found.length === 0)
+    return query.get('format') === 'text' ? textResponse(404, 'critical') : jsonResponse([], query, {}, 404)
   const each = found.map(({service}) => {
     const checks = [...local.checksOf(service.id), ...local.checksOf('')]
     return {service, checks, ...healthOf(checks)}

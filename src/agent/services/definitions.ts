@@ -57,7 +57,15 @@ export interface ServiceDefinition {
 }
 
 /** A definition that cannot be used. The message says what is wrong. */
-export class DefinitionError extends Error {}
+export class DefinitionError extends Error {
+  /** The HTTP status with which Consul refuses it. */
+  readonly status: number
+
+  constructor(message: string, status = 400) {
+    super(message)
+    this.status = status
+  }
+}
 
 /** A TTL check of Consul has no timeout; the others have this one unless they name another. */
 const TIMEOUT_MS = {script: 30_000, http: 10_000, tcp: 10_000, grpc: 10_000}
@@ -95,7 +103,7 @@ export function readServiceDefinition(json: BodyFields, node: string): ServiceDe
   const fields = strict(json)
   // Consul saves the name as `Service`
   const name = fields.text('Name') || fields.text('Service')
-  if (name === '') throw new DefinitionError('a service needs a name')
+  if (name === '') throw new DefinitionError('Missing service name')
   const connect = fields.object('Connect')
   if (fields.text('Kind') !== '' || connect.boolean('Native') || connect.has('SidecarService'))
     throw new DefinitionError(`service ${name}: this agent does not support Connect`)
@@ -177,7 +185,7 @@ export function readCheckDefinition(
   const fields = strict(json)
   const name = fields.text('Name') || (known?.name ?? fields.text('ID'))
   const id = fields.text('CheckID') || fields.text('ID') || (known?.id ?? name)
-  if (name === '' || id === '') throw new DefinitionError('a check needs a name')
+  if (name === '' || id === '') throw new DefinitionError('Missing check name')
   const fail = (why: string): never => {
     throw new DefinitionError(`check ${id}: ${why}`)
   }
@@ -192,6 +200,7 @@ export function readCheckDefinition(
       : fail(`${field} must be a duration such as "10s"`)
   }
   const probe = readProbe(fields, duration, fail)
+  if (probe.kind !== 'ttl' && duration('TTL') > 0) fail('it cannot also have a TTL')
   const intervalMs = probe.kind === 'alias' ? ALIAS_NODE_MS : duration('Interval')
   if (probe.kind !== 'ttl' && intervalMs < 1) fail('it needs an interval, such as "10s"')
   const status = fields.text('Status') || 'critical'

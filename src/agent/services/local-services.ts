@@ -246,7 +246,7 @@ export class LocalServices {
   #serviceOf(checkId: string, serviceId: string): CatalogService | undefined {
     const service = this.#services.get(serviceId)?.service
     if (serviceId !== '' && service === undefined)
-      throw new DefinitionError(`check ${checkId}: there is no service with the ID ${serviceId}`)
+      throw new DefinitionError(`check ${checkId}: ServiceID "${serviceId}" does not exist`, 404)
     return service
   }
 

@@ -35,7 +35,7 @@ t.test('bad definitions and unknown IDs get one clear sentence, and change nothi
   t.teardown(() => one.api.stop())
   t.teardown(() => one.close())
   const register = (body: object) => one.ask('PUT', '/v1/agent/service/register', json(body))
-  t.match(await register({Port: 1}), {status: 400, text: 'a service needs a name'})
+  t.match(await register({Port: 1}), {status: 400, text: 'Missing service name'})
   const scripted = {Name: 'x', Check: {Args: ['/bin/true'], Interval: '1s'}}
   t.match(await register(scripted), {status: 400, text: /set enable_script_checks to true/})
   t.same((await one.ask('GET', '/v1/agent/services')).json(), {})
@@ -45,9 +45,11 @@ t.test('bad definitions and unknown IDs get one clear sentence, and change nothi
   })
   t.match(await one.ask('PUT', '/v1/agent/check/pass/x'), {status: 404, text: /Unknown check ID "x"/})
   t.match(await one.ask('PUT', '/v1/agent/check/register', json({Name: 'n', ServiceID: 'x', TTL: '1s'})), {
-    status: 400,
-    text: /no service with the ID x/,
+    status: 404,
+    text: /ServiceID "x" does not exist/,
   })
+  t.match(await one.ask('GET', '/v1/agent/health/service/name/x'), {status: 404, text: '[]'})
+  t.match((await one.ask('GET', '/v1/agent/health/service/id/x')).json(), {AggregatedStatus: 'critical'})
 })
 
 t.test('the catalog is compared with the agent, and equal records are not written again', async t => {

@@ -40,7 +40,8 @@ t.test('a service is read as config files and as clients write it', async t => {
 })
 
 t.test('a definition that cannot work is refused with the reason', async t => {
-  t.throws(() => service({port: 80}), /needs a name/)
+  t.throws(() => service({port: 80}), /Missing service name/)
+  t.throws(() => check({tcp: 'localhost:80', interval: '1s', ttl: '1h'}), /cannot also have a TTL/)
   t.throws(() => service({name: 'web', port: 99_999}), /service web: port 99999/)
   t.throws(() => service({name: 'web', kind: 'connect-proxy'}), /Connect/)
   t.throws(() => check({}), /check c: it needs args, http, tcp, grpc, ttl, alias_service or alias_node/)
