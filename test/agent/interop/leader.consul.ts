@@ -168,7 +168,9 @@ for (const [n, binary] of binaries.entries())
     // Agents tell where they are every quarter of a minute, so one of them must do for all
     if (binary === binaries.at(-1)) {
       const told = (nodes: readonly {Node: string}[]) => nodes.some(({Node}) => Node === 'real2')
-      t.ok(await applied(real, '/v1/coordinate/nodes', told), 'its coordinate came back to it by our log')
+      const arrives = () => applied(real, '/v1/coordinate/nodes', told)
+      // It can take 35 seconds, which is longer than one wait
+      t.ok(await arrives().catch(arrives), 'its coordinate came back to it by our log')
     }
     t.notMatch(real.log(), /rpc: can't find|decode error|panic|bad coordinate/)
   })
