@@ -75,11 +75,12 @@ export class CheckMonitor {
 
   /** The status changes only after enough equal results. */
   #count(result: ProbeResult): void {
-    const {successBeforePassing, failuresBeforeCritical} = this.#check
+    const {successBeforePassing, failuresBeforeWarning, failuresBeforeCritical} = this.#check
     const failed = result.status === 'critical'
     this.#passes = failed ? 0 : this.#passes + 1
     this.#failures = failed ? this.#failures + 1 : 0
     if (failed ? this.#failures >= failuresBeforeCritical : this.#passes >= successBeforePassing)
       this.#report(result)
+    else if (failed && this.#failures >= failuresBeforeWarning) this.#report({...result, status: 'warning'})
   }
 }

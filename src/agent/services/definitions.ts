@@ -46,6 +46,7 @@ export interface CheckDefinition {
   readonly intervalMs: number
   readonly timeoutMs: number
   readonly successBeforePassing: number
+  readonly failuresBeforeWarning: number
   readonly failuresBeforeCritical: number
   /** Deregister the service if the check is critical for so long. 0: never. */
   readonly deregisterAfterMs: number
@@ -216,6 +217,7 @@ export function readCheckDefinition(
     intervalMs,
     timeoutMs: duration('Timeout') || (TIMEOUT_MS[probe.kind as keyof typeof TIMEOUT_MS] ?? 0),
     successBeforePassing: fields.number('SuccessBeforePassing'),
+    failuresBeforeWarning: fields.number('FailuresBeforeWarning') || fields.number('FailuresBeforeCritical'),
     failuresBeforeCritical: fields.number('FailuresBeforeCritical'),
     deregisterAfterMs: after === 0 ? 0 : Math.max(after, DEREGISTER_AFTER_MS_MIN),
   }
@@ -302,6 +304,7 @@ export function checkTypeJson(check: CheckDefinition): Readonly<Record<string, u
     Interval: ns(check.intervalMs),
     Timeout: ns(check.timeoutMs),
     SuccessBeforePassing: check.successBeforePassing,
+    FailuresBeforeWarning: check.failuresBeforeWarning,
     FailuresBeforeCritical: check.failuresBeforeCritical,
     DeregisterCriticalServiceAfter: ns(check.deregisterAfterMs),
   }
