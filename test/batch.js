@@ -6,4 +6,8 @@ import {pathToFileURL} from 'node:url'
 const files = process.argv.slice(2)
 // tap names the directories of its tests after the main script, so that two processes never share one.
 process.argv.splice(1, Infinity, resolve(files[0] ?? ''))
-for (const file of files) await import(pathToFileURL(resolve(file)).href)
+const {default: t} = await import('tap')
+// While this test is open, tap does not end between two files.
+t.test('the files load', async () => {
+  for (const file of files) await import(pathToFileURL(resolve(file)).href)
+})
