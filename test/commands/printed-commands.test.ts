@@ -47,7 +47,9 @@ function arraysIn(node: ts.Node): readonly ts.ArrayLiteralExpression[] {
 
 /** Every `run: […]` of a source file. */
 function commandsInSource(path: string): readonly (readonly string[])[] {
-  const source = ts.createSourceFile(path, readFileSync(join(ROOT, path), 'utf8'), ts.ScriptTarget.Latest)
+  const text = readFileSync(join(ROOT, path), 'utf8')
+  if (!text.includes('run:')) return []
+  const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest)
   const found: (readonly string[])[] = []
   const visit = (node: ts.Node): void => {
     const isValue = ts.isPropertyAssignment(node) && !ts.isFunctionLike(node.initializer)
