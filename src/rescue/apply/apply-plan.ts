@@ -107,7 +107,7 @@ class PlanRun {
     this.#journal = journal
     this.#done = new Set(start.done)
     this.#begun = new Set(start.begun)
-    this.#guard = new StepGuard(plan, this.#hosts, deps.run, {begun: this.#begun, done: this.#done})
+    this.#guard = new StepGuard(plan, this.#hosts, deps, {begun: this.#begun, done: this.#done})
     this.#interrupted = start.interrupted
     this.#resumed = start.begun.size > 0
     this.#startedAtMs = deps.clock.nowMs()

@@ -1,6 +1,8 @@
+import type {Clock} from '../../common/clock.js'
 import {isExcludedRecord} from '../observe/excluded-record.js'
 import type {Condition, Plan, Step} from '../plan/plan.js'
 import {checkCondition} from './conditions.js'
+import {whyQuorumNeeds} from './keeps-quorum.js'
 import {excludedButRunning, hostsNotStopped, hostsToStop} from './plan-hosts.js'
 import type {PlanHosts} from './plan-hosts.js'
 import {isStartStep, stepsOf, writeActions} from './plan-steps.js'
@@ -20,12 +22,19 @@ export class StepGuard {
   readonly #plan: Plan
   readonly #hosts: PlanHosts
   readonly #run: string
+  readonly #clock: Clock
   readonly #progress: StepProgress
 
-  constructor(plan: Plan, hosts: PlanHosts, run: string, progress: StepProgress) {
+  constructor(
+    plan: Plan,
+    hosts: PlanHosts,
+    {run, clock}: {readonly run: string; readonly clock: Clock},
+    progress: StepProgress,
+  ) {
     this.#plan = plan
     this.#hosts = hosts
     this.#run = run
+    this.#clock = clock
     this.#progress = progress
   }
 
@@ -38,6 +47,7 @@ export class StepGuard {
       this.#needsAllStopped(step) ? this.#checkAllStopped(step) : undefined,
       isStartStep(step) ? this.checkExcludedStopped(step) : undefined,
       ...step.requires.map(condition => this.#checkCondition(step, condition)),
+      this.#checkQuorum(step),
     ])
     return objections.find(objection => objection !== undefined)
   }
@@ -71,6 +81,11 @@ export class StepGuard {
     if (found.length === 0) return undefined
     const why = found.map(({host, reason}) => `${host}: ${reason}`).join('; ')
     return {code: found.every(({lost}) => lost) ? 'CONNECTION_LOST' : 'SERVER_NOT_STOPPED', why, step}
+  }
+
+  async #checkQuorum(step: Step): Promise<StopReason | undefined> {
+    const why = await whyQuorumNeeds(this.#plan, this.#hosts, step, this.#clock)
+    return why === undefined ? undefined : {code: 'STEP_FAILED', why, step}
   }
 
   async #checkCondition(step: Step, condition: Condition): Promise<StopReason | undefined> {
