@@ -1,5 +1,6 @@
 // `quorate replace-server`: adds a server and removes another one, with a plan for each.
-import {isSilent, planRemoveServers} from '../rescue/plan/remove-server.js'
+import {QuorateError} from '../common/errors.js'
+import {checkReplacement, isSilent, planRemoveServers} from '../rescue/plan/remove-server.js'
 import type {Plan} from '../rescue/plan/plan.js'
 import {planAddition, planOrWhy} from '../rescue/use-cases/add-servers.js'
 import type {PlanRun, PlanRunner} from './plan-runner.js'
@@ -42,6 +43,9 @@ export async function replaceServer(
     return planned.kind === 'plan' ? planned.plan : undefined
   }
   const {observation} = await runner.fleet.observe()
+  runner.fleet.requireReached(observation)
+  const refusal = checkReplacement(observation, servers)
+  if (refusal !== undefined) throw new QuorateError(refusal.code, refusal.why, {hints: refusal.hints})
   const runs: PlanRun[] = []
   for (const makePlan of isSilent(observation, servers.old) ? [remove, add] : [add, remove]) {
     const isDone = async (): Promise<boolean> => {

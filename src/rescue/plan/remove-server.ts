@@ -7,7 +7,7 @@ import type {Method, Plan, PlanResult} from './plan.js'
 import type {PlannerCluster} from './planner-cluster.js'
 import {findServer, plannerClusterOf} from './planner-cluster.js'
 import type {Refusal} from './select.js'
-import {isRefusal, refuse, select, selectAll, wordFor} from './select.js'
+import {isRefusal, refuse, sameTarget, select, selectAll, targetName, wordFor} from './select.js'
 
 /** Methods that need a leader and keep all data. */
 const throughLeader: ReadonlySet<Method> = new Set<Method>(['online', 'live-list'])
@@ -59,6 +59,22 @@ export function serversLeft(
     const target = select(cluster, word)
     return !isRefusal(target) && after.servers.some(({id}) => id === target.peer?.id)
   })
+}
+
+/** Refuses a replacement whose old server is unknown, or is the new one. Only one of its two plans would run. */
+export function checkReplacement(
+  fleet: FleetObservation,
+  servers: {readonly old: string; readonly new: string},
+): Refusal | undefined {
+  const cluster = plannerClusterOf(fleet)
+  const old = select(cluster, servers.old)
+  if (isRefusal(old)) return old
+  const next = select(cluster, servers.new.replace(/^.*@/, ''))
+  if (isRefusal(next) || !sameTarget(old, next)) return undefined
+  return refuse('DUPLICATE_SERVER', `Cannot replace ${targetName(old)} with itself.`, [
+    {why: 'To let it join again with empty data, remove it first', run: ['remove-server', servers.old]},
+    {why: 'Then add it', run: ['add-server', servers.new]},
+  ])
 }
 
 /** Whether quorate does not reach a server that the operator named. */

@@ -1,6 +1,11 @@
 import t from 'tap'
 import type {ServerObservation} from '../../../src/rescue/observe/observation.js'
-import {planRemoveServers, removableServers, serversLeft} from '../../../src/rescue/plan/remove-server.js'
+import {
+  checkReplacement,
+  planRemoveServers,
+  removableServers,
+  serversLeft,
+} from '../../../src/rescue/plan/remove-server.js'
 import {toleranceOf} from '../../../src/rescue/plan/tolerance.js'
 import {fleet, liveConsul, missing, peerSet, silent, stoppedConsul, withFacts} from '../../helpers/fleet.js'
 import {context, outline, planned, ready, refusedWith, stepsOf} from './planning.js'
@@ -118,4 +123,12 @@ t.test('the list to choose from marks the leader and servers that take no part',
     removableServers(fleet({servers})).map(({word, state}) => `${word} ${state}`),
     ['a leader', 'b up', 'c up', 'd silent', 'e down'],
   )
+})
+
+t.test('a replacement needs an old server that exists and is not the new one', async t => {
+  const seen = fleet({servers: led(five)})
+  for (const same of ['b', '10.0.0.2', 'ops@b'])
+    t.match(checkReplacement(seen, {old: 'b', new: same}), {why: 'Cannot replace b with itself.'})
+  t.match(checkReplacement(seen, {old: 'typo', new: 'f'}), {code: 'UNKNOWN_SERVER'})
+  t.equal(checkReplacement(seen, {old: 'b', new: 'f'}), undefined)
 })
