@@ -226,7 +226,9 @@ class RemoteHost implements HostActions {
 
   async runCommand(command: string): Promise<ActionResult> {
     const options = {timeoutMs: COMMAND_TIMEOUT_MS}
-    const ran = await runRootScript(this.#parts.connection, 'exec sh -c "$1" </dev/null', [command], options)
+    // With the umask of quorate's scripts, only root could run the program that the command installs.
+    const script = 'umask 022; exec sh -c "$1" </dev/null'
+    const ran = await runRootScript(this.#parts.connection, script, [command], options)
     if (ran.kind === 'failed') return {ok: false, failure: ran.failure, note: ran.note}
     return ran.code === 0
       ? {ok: true, already: false, note: 'ran the command'}

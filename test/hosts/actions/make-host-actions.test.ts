@@ -1,8 +1,11 @@
+import {statSync} from 'node:fs'
+import {join} from 'node:path'
 import t from 'tap'
 import {makeHostActions} from '../../../src/hosts/actions/make-host-actions.js'
 import type {PlanHost} from '../../../src/hosts/actions/plan-host.js'
-import type {HostQuestions} from '../../../src/hosts/actions/host-actions.js'
+import type {HostActions, HostQuestions} from '../../../src/hosts/actions/host-actions.js'
 import type {CommandResult, HostConnection} from '../../../src/hosts/transport/connection.js'
+import {connectHere} from '../../helpers/here.js'
 import {controlOf} from '../../helpers/services.js'
 import {planFor} from '../../model/rehearsal.js'
 import {scenarios} from '../../model/scenarios.js'
@@ -73,3 +76,27 @@ for (const name of managers)
     t.match(await no.block(), {ok: false, failure: 'failed'})
     t.match(await no.start(), {ok: false, failure: 'failed', note: /no such service/})
   })
+
+/** The actions on this machine, as whoever runs the tests. */
+async function actionsHere(): Promise<HostActions> {
+  const here = await connectHere()
+  t.teardown(async () => here.close())
+  return makeHostActions({
+    connection: {
+      ...connectionThat({kind: 'failed', why: 'lost', detail: ''}),
+      run: async command => here.run({...command, root: false}),
+    },
+    host: aPlanHost(),
+    manager: controlOf('systemd'),
+    program: {name: 'consul', argument: 'agent'},
+    unit: {manager: 'systemd', unit: 'consul', custom: commands},
+    lock: {plan: 'p1', by: 'op@laptop', run: 'a1', earlierRuns: []},
+    questions,
+  })
+}
+
+void t.test('every user can run a program that the command of an upgrade installs', async t => {
+  const program = join(t.testdir(), 'consul')
+  await (await actionsHere()).runCommand(`echo new >'${program}' && chmod +x '${program}'`)
+  t.equal(statSync(program).mode & 0o777, 0o755)
+})
