@@ -211,7 +211,10 @@ class RemoteHost implements HostActions {
     if (next === undefined)
       return {ok: false, failure: 'failed', note: `${from} is no server program: it prints no version`}
     const now = await runRootScript(connection, 'exec "$1" version </dev/null', [program])
-    const present = now.kind === 'failed' ? undefined : VERSION.exec(firstLine(now.stdout))?.[0]
+    const running = now.kind === 'failed' ? '' : firstLine(now.stdout)
+    const present = VERSION.exec(running)?.[0]
+    if (present !== undefined && version.split(' ')[0] !== running.split(' ')[0])
+      return {ok: false, failure: 'failed', note: `${from} is ${version}, but this host has ${running}`}
     // An older version may not be able to read the data of the newer one.
     return present !== undefined && atLeast(next, present) === false
       ? {ok: false, failure: 'failed', note: `${from} is version ${next}, older than ${present} on this host`}

@@ -1,6 +1,7 @@
-import {statSync} from 'node:fs'
+import {chmodSync, statSync} from 'node:fs'
 import {join} from 'node:path'
 import t from 'tap'
+import {sha256Hex} from '../../../src/common/io/sha256.js'
 import {makeHostActions} from '../../../src/hosts/actions/make-host-actions.js'
 import type {PlanHost} from '../../../src/hosts/actions/plan-host.js'
 import type {HostActions, HostQuestions} from '../../../src/hosts/actions/host-actions.js'
@@ -99,4 +100,25 @@ void t.test('every user can run a program that the command of an upgrade install
   const program = join(t.testdir(), 'consul')
   await (await actionsHere()).runCommand(`echo new >'${program}' && chmod +x '${program}'`)
   t.equal(statSync(program).mode & 0o777, 0o755)
+})
+
+void t.test('the new program must be the same product as the old one', async t => {
+  const files = {
+    old: '#!/bin/sh\necho Consul v1.7.3',
+    consul: '#!/bin/sh\necho Consul v1.9.0',
+    nomad: '#!/bin/sh\necho Nomad v1.9.0',
+  }
+  const directory = t.testdir({...files})
+  const program = join(directory, 'old')
+  chmodSync(program, 0o755)
+  const actions = await actionsHere()
+  const copy = async (name: keyof typeof files) =>
+    actions.copyProgram({
+      from: join(directory, name),
+      sha256: sha256Hex(files[name]),
+      program,
+      to: `${program}.${name}`,
+    })
+  t.match(await copy('nomad'), {ok: false, note: /is Nomad v1.9.0, but this host has Consul v1.7.3$/})
+  t.match(await copy('consul'), {ok: true})
 })
