@@ -221,6 +221,7 @@ function resultText(plan: Plan): string {
   const checks = 'Then quorate checks the cluster.'
   switch (plan.method) {
     case 'rollback':
+      if (plan.risks.length > 0) return 'The servers run again, and the hosts are unlocked.'
       return removedServers(plan).length === 0
         ? 'The servers have their files from before the plan again.'
         : `${listNames(removedServers(plan).map(server => serverName(plan, server)))} left the peer set again. Writes continue.`

@@ -285,6 +285,14 @@ export function excludedTasks(plan: Plan): readonly string[] {
   ]
 }
 
+/** The risks of a rollback say what it cannot undo. */
+function rolledBackText({risks, phases}: Plan, id: string): string {
+  if (risks.length > 0) return risks.map(({text}) => printable(text, 600)).join(' ')
+  return phases.some(({steps}) => steps.some(({action}) => action.do === 'stop-service'))
+    ? `Every host is as it was before plan ${id}.`
+    : `The hosts are unlocked. Servers that plan ${id} started keep running.`
+}
+
 function renderFinished(
   plan: Plan,
   outcome: Extract<ApplyOutcome, {kind: 'finished'}>,
@@ -300,14 +308,7 @@ function renderFinished(
   }
   const history = [...next('Details:', ['history', id]), ...next('Report:', ['report', id])]
   if (outcome.outcome === 'rolled-back')
-    return [
-      ...heading(
-        !plan.phases.some(({steps}) => steps.some(({action}) => action.do === 'stop-service'))
-          ? `ROLLED BACK in ${took}. The hosts are unlocked. Servers that plan ${id} started keep running.`
-          : `ROLLED BACK in ${took}. Every host is as it was before plan ${id}.`,
-      ),
-      ...history,
-    ].join('\n')
+    return [...heading(`ROLLED BACK in ${took}. ${rolledBackText(plan, id)}`), ...history].join('\n')
   const count = plan.after.servers.filter(server => server.suffrage === 'voter').length
   const size = `${count} ${count === 1 ? 'voter' : 'voters'}`
   const result =

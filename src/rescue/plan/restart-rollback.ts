@@ -5,7 +5,7 @@ import {assemblePlan} from './assemble.js'
 import type {PlanContext} from './context.js'
 import {nothingLost} from './data-statement.js'
 import {checkManageable} from './hosts.js'
-import type {Action, Plan, PlanResult, Step} from './plan.js'
+import type {Action, OpenRisk, Plan, PlanResult, Step} from './plan.js'
 import type {PlannerServer} from './planner-cluster.js'
 import {leads, plannerClusterOf, votersUp, withPeers} from './planner-cluster.js'
 import {restartOne} from './restart.js'
@@ -48,6 +48,7 @@ export function planRestartRollback(
   const place = (now: PlannerServer): number => (now.running !== 'yes' ? 0 : leads(cluster, now) ? 2 : 1)
   const inOrder = [...changed].sort((a, b) => place(a.now) - place(b.now))
   const up = votersUp(cluster, plan.before).map(({host}) => host)
+  const commanded = locked.filter(host => begun(host, 'run-command') !== undefined).map(({host}) => host)
   const rollback = assemblePlan(
     {cluster, intent: plan.intent, context},
     {
@@ -57,7 +58,7 @@ export function planRestartRollback(
       after: plan.before,
       data: nothingLost('Nothing is lost: every server keeps its data.'),
       hosts: plan.hosts,
-      risks: [],
+      risks: commanded.length === 0 ? [] : [commandRisk(commanded)],
       checks: [`all hosts were reached: ${listNames(locked.map(({host}) => host))}`],
       rollbackOf: plan.id,
       phases: () => {
@@ -78,6 +79,12 @@ export function planRestartRollback(
   )
   return {kind: 'plan', plan: rollback, saferOptions: []}
 }
+
+const commandRisk = (hosts: readonly string[]): OpenRisk => ({
+  code: 'CANNOT_VERIFY',
+  text: `quorate cannot undo the command that ran on ${listNames(hosts)}. Check which version is installed there.`,
+  mustAccept: false,
+})
 
 /** The old program returns, and the new one stays beside it. */
 function undoOf(action: Action | undefined): Action | undefined {
