@@ -36,7 +36,7 @@ type CopiedAt = CopiedEntries & {readonly atMs: number}
  * of its own. With `live`, the last line shows what runs now and is redrawn ten times a second.
  */
 export class LiveProgress {
-  readonly #plan: Plan
+  #plan: Plan
   readonly #stream: StatusStream
   readonly #layout: {readonly theme: Theme; readonly width: number}
   readonly #style: ProgressStyle
@@ -59,6 +59,11 @@ export class LiveProgress {
     this.#style = options.style
     this.#layout = {theme: options.theme, width: options.width}
     this.#status = new StatusLine(options.stream, options.theme.marks.cut)
+  }
+
+  /** Shows the steps of another plan from now on. A rollback is planned only after its run has begun. */
+  follow(plan: Plan): void {
+    this.#plan = plan
   }
 
   /** Takes an event of the plan that is applied. */

@@ -125,13 +125,14 @@ export class PlanRunner {
     const later = rollback
       ? {why: 'To roll back later', run: ['rollback', plan.id]}
       : {why: 'To continue later', run: ['resume', plan.id]}
-    const consent = async (asked: Plan): Promise<ConsentRecord> => {
-      if (rollback) await this.#printBeforeQuestion(asked, [])
-      return this.#confirm(asked, later)
-    }
-    const resumed = await this.#run(plan, async options =>
-      resume(this.fleet, plan.id, {...options, rollback, consent}),
-    )
+    const resumed = await this.#run(plan, async (options, live) => {
+      const consent = async (asked: Plan): Promise<ConsentRecord> => {
+        live.follow(asked)
+        if (rollback) await this.#printBeforeQuestion(asked, [])
+        return this.#confirm(asked, later)
+      }
+      return resume(this.fleet, plan.id, {...options, rollback, consent})
+    })
     return this.#end(resumed)
   }
 
@@ -157,7 +158,7 @@ export class PlanRunner {
    * process at once: the journal already names the unfinished steps. If the terminal disappears, the plan goes on without it:
    * its servers are stopped, and nobody is there to resume it (S27).
    */
-  async #run<T>(plan: Plan, work: (options: ApplyOptions) => Promise<T>): Promise<T> {
+  async #run<T>(plan: Plan, work: (options: ApplyOptions, live: LiveProgress) => Promise<T>): Promise<T> {
     const {flags, fleet, json, terminal, version} = this.#options
     const live = new LiveProgress(plan, {
       stream: process.stderr,
@@ -182,13 +183,16 @@ export class PlanRunner {
     process.on('SIGINT', onInterrupt)
     process.on('SIGTERM', onInterrupt)
     try {
-      return await work({
-        progress: live.show,
-        stopRequested: () => stopRequested,
-        makeActions: await hostActionsMaker(fleet.target),
-        times: {reconcileMs: flags.reconcile * 1000},
-        version,
-      })
+      return await work(
+        {
+          progress: live.show,
+          stopRequested: () => stopRequested,
+          makeActions: await hostActionsMaker(fleet.target),
+          times: {reconcileMs: flags.reconcile * 1000},
+          version,
+        },
+        live,
+      )
     } finally {
       live.end()
       process.off('SIGINT', onInterrupt)

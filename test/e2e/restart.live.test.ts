@@ -24,6 +24,7 @@ t.test('an upgrade whose command fails stops at the first server, and rollback s
   const [, id = ''] = /quorate rollback (\w+)/.exec(failed.out) ?? []
   const back = await rollout.quorate('rollback', id, '--yes')
   t.equal(back.code, 0, back.out)
+  t.match(back.out, /(\d+)\/\1 .* unlocked the host/, 'the progress shows the rollback to its last step')
   t.match(back.out, /ROLLED BACK in .* quorate cannot undo the command/)
   t.ok((await rollout.agents()).every(({role}) => role !== null))
   await rollout.end(t)
