@@ -1,5 +1,6 @@
 import {spawn} from 'node:child_process'
 import {once} from 'node:events'
+import {unescape} from 'node:querystring'
 import {reasonText} from '../common/system-error.js'
 
 const COMMAND_MS = 30_000
@@ -42,12 +43,22 @@ export async function runShellCommand(
   }
 }
 
+/** `fetch` refuses a URL with a login, and repeats the URL in its error. So the login becomes a header. */
+function splitLogin(url: string): {readonly target: URL; readonly login: Readonly<Record<string, string>>} {
+  const target = new URL(url)
+  const pair = unescape(`${target.username}:${target.password}`)
+  target.username = ''
+  target.password = ''
+  return {target, login: pair === ':' ? {} : {authorization: `Basic ${Buffer.from(pair).toString('base64')}`}}
+}
+
 /** Posts JSON to a URL. Returns why it failed, without the URL, because that can have a secret. */
 export async function postJson(url: string, json: string): Promise<string | undefined> {
   try {
-    const response = await fetch(url, {
+    const {target, login} = splitLogin(url)
+    const response = await fetch(target, {
       method: 'POST',
-      headers: {'content-type': 'application/json'},
+      headers: {'content-type': 'application/json', ...login},
       body: json,
       signal: AbortSignal.timeout(POST_MS),
     })

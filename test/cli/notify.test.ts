@@ -20,6 +20,7 @@ t.test('a command that fails says why, also if it does not read its input', asyn
 
 async function listen(t: Test, got: string[]): Promise<{readonly url: string; readonly close: () => void}> {
   const server = createServer((request, response) => {
+    if (request.headers.authorization !== undefined) got.push(request.headers.authorization)
     request.setEncoding('utf8').on('data', (text: string) => got.push(text))
     request.on('end', () => response.writeHead(request.url === '/secret' ? 500 : 204).end())
   })
@@ -41,4 +42,11 @@ t.test('a webhook gets the JSON, and its failure does not show the URL', async t
   const closed = await listen(t, got)
   closed.close()
   t.equal(await postJson(`${closed.url}/secret`, '{}'), 'nothing listens there')
+})
+
+t.test('a webhook gets the login of its URL as a header', async t => {
+  const got: string[] = []
+  const {url} = await listen(t, got)
+  t.equal(await postJson(url.replace('//', '//bob:p%40ss@'), '{}'), undefined)
+  t.same(got, [`Basic ${btoa('bob:p@ss')}`, '{}'])
 })
