@@ -12,6 +12,7 @@ export async function runShellCommand(
   command: string,
   input: string,
   env: Readonly<Record<string, string>>,
+  limitMs = COMMAND_MS,
 ): Promise<string | undefined> {
   // In a process group of its own, so that everything that it started can be ended
   const child = spawn('/bin/sh', ['-c', command], {
@@ -27,12 +28,13 @@ export async function runShellCommand(
   child.stdin.on('error', () => undefined).end(input)
   let isLate = false
   const limit = setTimeout(() => {
-    isLate = true
-    if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
-  }, COMMAND_MS)
+    // A daemon that the command started can keep this open
+    child.stderr.destroy()
+    isLate = child.pid !== undefined && killGroup(child.pid)
+  }, limitMs)
   try {
     const [code, signal] = (await once(child, 'close')) as [number | null, string | null]
-    if (isLate) return `It was still running after ${COMMAND_MS / 1000} s, and quorate ended it.`
+    if (isLate) return `It was still running after ${limitMs / 1000} s, and quorate ended it.`
     if (code === 0) return undefined
     const lastLine = errors.trimEnd().split('\n').at(-1) ?? ''
     return `exit ${code ?? signal}${lastLine === '' ? '' : `, ${lastLine}`}`
@@ -40,6 +42,15 @@ export async function runShellCommand(
     return reasonText(error)
   } finally {
     clearTimeout(limit)
+  }
+}
+
+/** Returns false if the group has no process left that quorate may end. */
+function killGroup(pid: number): boolean {
+  try {
+    return process.kill(-pid, 'SIGKILL')
+  } catch {
+    return false
   }
 }
 

@@ -50,3 +50,7 @@ t.test('a webhook gets the login of its URL as a header', async t => {
   t.equal(await postJson(url.replace('//', '//bob:p%40ss@'), '{}'), undefined)
   t.same(got, [`Basic ${btoa('bob:p@ss')}`, '{}'])
 })
+
+t.test('a command that leaves a daemon behind does not end the watch', async t => {
+  await t.resolves(runShellCommand('setsid sleep 2 &', '', {}, 300))
+})
