@@ -5,7 +5,7 @@ set -eu
 packages='openssh-server openssh-client runit supervisor sudo iproute2 nftables debootstrap systemd-container util-linux
 golang-go golang-github-hashicorp-raft-dev golang-github-hashicorp-raft-boltdb-dev golang-github-hashicorp-serf-dev
 docker.io podman runc groff shellcheck serf zsh fish curl wget bind9-dnsutils dnsmasq-base jq netcat-openbsd openssl busybox procps tmux git ca-certificates
-etcd-server python3-venv docker-compose'
+etcd-server python3-venv docker-compose chromium fonts-dejavu-core'
 missing=
 for package in $packages; do
   # Packages from Docker have these programs too, and apt would remove them.

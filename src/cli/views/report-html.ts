@@ -51,7 +51,7 @@ function renderBlock(block: Block): string {
       return `<div class="item"><p>${escapeHtml(block.text)}</p>${details === '' ? '' : `<ul>${details}</ul>`}${commands === '' ? '' : `<pre>${commands}</pre>`}</div>`
     }
     case 'logs':
-      return renderLogPlot(block.points, block.leaderBackMs)
+      return `<div class="item"><p>Last log index of each server over time:</p>${renderLogPlot(block.points, block.leaderBackMs)}</div>`
   }
 }
 

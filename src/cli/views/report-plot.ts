@@ -2,11 +2,11 @@ import {compareNames, printable} from '../../common/text.js'
 import type {LogPoint} from '../../rescue/apply/journal.js'
 import {formatTime} from './text.js'
 
-const WIDTH = 720
 const HEIGHT = 220
 /** The area of the lines. Around it is room for indexes, times and names. */
 const AREA = {left: 80, right: 590, top: 24, bottom: 194}
 const TEXT_HEIGHT = 16
+const LETTER_WIDTH = 8
 
 /** The text without characters that mean something in HTML, and without those that would not be seen. */
 export const escapeHtml = (text: string): string =>
@@ -24,7 +24,7 @@ const textAt = (x: number, y: number, anchor: 'start' | 'middle' | 'end', text: 
 /** The time of the day. The date is in the timeline. */
 const clockText = (atMs: number): string => formatTime(atMs).slice(-9)
 
-/** The last log index of each server over time, as SVG. Servers whose lines end at the same index share a label. */
+/** The last log index of each server over time, as SVG. It grows with the names of the servers. */
 export function renderLogPlot(points: readonly LogPoint[], leaderBackMs: number | undefined): string {
   const times = points.map(({atMs}) => atMs)
   const indexes = points.map(({index}) => index)
@@ -48,10 +48,14 @@ export function renderLogPlot(points: readonly LogPoint[], leaderBackMs: number 
   let above = -TEXT_HEIGHT
   const labels = [...ends]
     .sort(([a], [b]) => b - a)
-    .map(([index, names]) => {
-      above = Math.max(above + TEXT_HEIGHT, y(index) + 4)
-      return textAt(AREA.right + 8, above, 'start', names.join(', '))
-    })
+    .flatMap(([index, names]) =>
+      names.map(name => {
+        above = Math.max(above + TEXT_HEIGHT, y(index) + 4)
+        return textAt(AREA.right + 8, above, 'start', `${name}: ${index}`)
+      }),
+    )
+  const width = AREA.right + 16 + LETTER_WIDTH * Math.max(...hosts.map(host => `${host}: ${high}`.length))
+  const height = Math.max(HEIGHT, above + TEXT_HEIGHT)
   const grid = [...new Set([low, high])].flatMap(index => [
     `<path class="grid" d="M${AREA.left} ${y(index)}H${AREA.right}"/>`,
     textAt(AREA.left - 8, y(index) + 4, 'end', String(index)),
@@ -64,7 +68,7 @@ export function renderLogPlot(points: readonly LogPoint[], leaderBackMs: number 
       ]
     : []
   return [
-    `<svg viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Last log index of each server over time">`,
+    `<svg viewBox="0 0 ${width} ${height}" role="img" aria-label="Last log index of each server over time">`,
     ...grid,
     ...leader,
     ...lines,
