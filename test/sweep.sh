@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs in full what `npm test` only samples. Each part takes at most an hour on two cores:
 #   npm run sweep            all parts, one after the other
-#   npm run sweep crash      quorate killed at every journal record of a recovery, then resumed or rolled back
+#   npm run sweep crash      quorate killed at every journal record of a plan, then resumed or rolled back
 #   npm run sweep seeds      10,000 simulated Raft clusters and 500 gossip pools
 #   npm run sweep fleets     100,000 clusters with a simulated history, diagnosed, planned and compared with the truth
 #   npm run sweep drills     every drill, repaired by the commands that doctor prints, and by recover; restarts over ssh
@@ -17,7 +17,7 @@ run() { node test/run.js "$@" || failed=1; }
 part() {
   echo "== sweep $1"
   case $1 in
-  crash) QUORATE_CRASH_POINTS=all run dist/test/e2e/crash.live.test.js ;;
+  crash) QUORATE_CRASH_POINTS=all run dist/test/e2e/crash.live.test.js dist/test/rescue/apply/operations.sweep.test.js ;;
   seeds)
     QUORATE_SEEDS=10000 run dist/test/simulation/raft.sweep.test.js
     QUORATE_SEEDS=500 run dist/test/simulation/gossip.sweep.test.js

@@ -8,7 +8,10 @@ import type {World} from './world.js'
 interface Rollout {
   readonly make: () => World
   readonly planIn: (world: World) => Plan
-  readonly rollbackOf: (plan: Plan, rehearsal: Rehearsal) => PlanResult
+  /** Kill only at every n-th moment; 1. */
+  readonly every?: number
+  /** Undefined if it is too late for a rollback. The plan is then finished. */
+  readonly rollbackOf: (plan: Plan, rehearsal: Rehearsal) => PlanResult | undefined
   /** What is wrong after the plan was finished (`on`) or rolled back (`back`). */
   readonly wrongAfter: (world: World, end: 'on' | 'back') => readonly string[]
 }
@@ -24,6 +27,7 @@ export function planOf(result: PlanResult): Plan {
  * everything that is wrong, and how many moments there were.
  */
 export async function killAnywhere({
+  every = 1,
   make,
   planIn,
   rollbackOf,
@@ -37,7 +41,7 @@ export async function killAnywhere({
   if (whole.kind !== 'finished') return {bad: [`not killed: ${whole.code} ${whole.why}`], moments: 0}
   const bad = wrongAfter(calm.world, 'on').map(wrong => `not killed: ${wrong}`)
 
-  for (let n = 1; n <= never.seen(); n++)
+  for (let n = every; n <= never.seen(); n += every)
     for (const end of ['on', 'back'] as const) {
       const rehearsal = fresh()
       const {world} = rehearsal
@@ -56,7 +60,7 @@ export async function killAnywhere({
               : ({kind: 'stopped', code: result.code, why: result.why} as const)
         if (outcome.kind !== 'finished') bad.push(`${where}: ${outcome.code} ${outcome.why}`)
       }
-      bad.push(...wrongAfter(world, end).map(wrong => `${where}: ${wrong}`))
+      bad.push(...wrongAfter(world, result === undefined ? 'on' : 'back').map(wrong => `${where}: ${wrong}`))
     }
   return {bad, moments: never.seen()}
 }
