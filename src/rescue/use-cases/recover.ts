@@ -19,6 +19,9 @@ import {tryToPlan} from './make-plan.js'
 /** The pause between two looks at a cluster that may recover by itself. */
 const LOOK_EVERY_MS = 10_000
 
+/** For some seconds, gossip reports a lost server as alive. Until then nobody can declare it dead. */
+const LOOKS_FOR_GOSSIP = 3
+
 /** An answer that is no reason. */
 const DOUBT =
   /^\W*((i )?(do ?n.?t|do not|cannot|can.?t) (know|tell)|dunno|not sure|no idea|unknown|idk|maybe|i guess)\b|^\W*$/i
@@ -38,10 +41,17 @@ export async function findRecovery(
   let intent = start
   /** The question that the operator answered with "wait". It is asked again only if it changes. */
   let waiting = ''
+  let looksLeft = conversation.prompt.interactive ? LOOKS_FOR_GOSSIP : 0
   for (;;) {
     const {observation, result} = await tryToPlan(fleet, peersFixPlanner(intent), conversation.onWait)
     if (result.kind !== 'refused') return {...result, observation, accepted: acceptedBy(start, intent)}
     const question = conversation.prompt.interactive ? openQuestion(result, intent) : undefined
+    const isAboutSilent = result.code === 'MAJORITY_ELSEWHERE' || result.code === 'NOT_DECLARED_DEAD'
+    if (question === undefined && isAboutSilent && looksLeft-- > 0) {
+      conversation.say('A server that does not answer still seems to be alive. Looking again in 10 s.')
+      await fleet.deps.collect.clock.sleep(LOOK_EVERY_MS)
+      continue
+    }
     if (question === undefined) throw new QuorateError(result.code, result.why, {hints: result.hints})
     const asked = JSON.stringify(question)
     const answer =

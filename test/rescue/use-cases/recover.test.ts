@@ -2,7 +2,7 @@ import t from 'tap'
 import type {FleetObservation} from '../../../src/rescue/observe/observation.js'
 import {ruleFleets} from '../judgment/known-fleets.js'
 import {survivors} from '../plan/planning.js'
-import {fleet, silent} from '../../helpers/fleet.js'
+import {fleet, member, silent} from '../../helpers/fleet.js'
 import {talk} from './recover-talk.js'
 
 const five = ['a', 'b', 'c', 'd', 'e']
@@ -79,4 +79,15 @@ t.test('between unrelated logs the operator chooses whose log to keep', async t 
   const {ended, said} = await talk([unrelated.fleet], ['1', '1', 'fire'])
   t.match(said[1], /Keep the log of a\nKeep the log of b/)
   t.match(ended, {kind: 'plan', plan: {intent: {lineage: 'a', declaredDead: ['10.0.0.3:8300']}}})
+})
+
+t.test('right after a loss, quorate waits for gossip to notice it, and then asks', async t => {
+  const members = five.map(host => member(host))
+  const early = fleet({servers: [...survivors(['a', 'b'], five, {members}), ...['c', 'd', 'e'].map(silent)]})
+  t.match((await talk([early, threeSilent()], ['1', '1', '1', 'fire'])).ended, {kind: 'plan'})
+  t.match(
+    (await talk([early], [])).ended,
+    {code: 'MAJORITY_ELSEWHERE'},
+    'servers that stay alive are refused',
+  )
 })
