@@ -24,7 +24,7 @@ const LOOKS_FOR_GOSSIP = 3
 
 /** An answer that is no reason. */
 const DOUBT =
-  /^\W*((i )?(do ?n.?t|do not|cannot|can.?t) (know|tell)|dunno|not sure|no idea|unknown|idk|maybe|i guess)\b|^\W*$/i
+  /^\W*((i )?(do ?n.?t|do not|cannot|can.?t) (know|tell)|dunno|(i.?m |i am )?not sure|no idea|unknown|idk|maybe|probably|i (guess|think|assume|hope))\b|^\W*$/i
 
 /** The result of the conversation, and the risks of the plan that its answers already accept. */
 export type Recovery = PlanningResult & {readonly accepted: readonly OpenRisk['code'][]}

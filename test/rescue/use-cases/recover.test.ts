@@ -55,7 +55,15 @@ t.test(
 
 t.test('an answer without a reason declares nobody dead', async t => {
   const led = fleet({servers: survivors(five, five, {leader: 'a'})})
-  for (const reason of ['dunno', "I don't know", 'not sure', '?']) {
+  for (const reason of [
+    'dunno',
+    "I don't know",
+    'not sure',
+    "I'm not sure",
+    'I think so',
+    'probably, they do not answer',
+    '?',
+  ]) {
     const {ended, said} = await talk([threeSilent(), threeSilent(), led], ['1', '1', '1', reason])
     t.match(ended, {kind: 'nothing-to-do'}, reason)
     t.match(said.at(-1), /^Do not recover now\. c, d and e may still work/)
