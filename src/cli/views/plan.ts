@@ -1,6 +1,6 @@
 import {voters} from '../../common/configuration.js'
 import {faultTolerance, quorumSize} from '../../common/quorum.js'
-import {listNames, printable} from '../../common/text.js'
+import {compareNames, listNames, printable} from '../../common/text.js'
 import {isSameAddress} from '../../formats/address-bytes.js'
 import type {Method, SaferOption, OpenRisk, Phase, Plan} from '../../rescue/plan/plan.js'
 import {addedHosts, restartOf} from '../../rescue/plan/repeat-choices.js'
@@ -132,7 +132,9 @@ function movedLines(plan: Plan, {width}: PlanLayout): string[] {
           `${serverName(plan, server)} from ${printable(server.address, 60)} to ${printable(after.address, 60)}`,
         ]
   })
-  return moved.flatMap((text, place) => labeled(place === 0 ? 'moves' : '', text, LABEL_WIDTH, width))
+  return moved
+    .sort(compareNames)
+    .flatMap((text, place) => labeled(place === 0 ? 'moves' : '', text, LABEL_WIDTH, width))
 }
 
 /** The screen if there is no plan because there is nothing to do. */
