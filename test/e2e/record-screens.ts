@@ -1,18 +1,16 @@
 // Records the screens of the manual: npm run screens. Three of five servers are destroyed, quorate recovers the others, and
 // the cluster grows again and changes. Each block below a line `.\" screen NAME` gets what quorate printed.
-import {copyFileSync, readFileSync, rmSync, writeFileSync} from 'node:fs'
+import {copyFileSync, readFileSync, writeFileSync} from 'node:fs'
 import {join} from 'node:path'
-import {setTimeout as sleep} from 'node:timers/promises'
 import {ROOT} from '../helpers/paths.js'
 import {TmuxWindow} from '../helpers/tmux.js'
 import {realConsuls, reference} from '../lab/binaries.js'
-import {Lab} from '../lab/lab.js'
+import {eventually, Lab} from '../lab/lab.js'
 import {Operator} from './operator.js'
 import {converse} from './person.js'
 
 const PAGES = ['quorate-tour.7', 'quorate-rollouts.7']
 const SIZE = {columns: 80, rows: 160}
-const PROGRAM = '/tmp/consul'
 const KEYS = Array.from({length: 200}, (_, i) => ({key: `app/${i}`, value: `${i}`}))
 const LOST = ['server3', 'server4', 'server5']
 
@@ -50,8 +48,8 @@ function replaceScreens(screens: ReadonlyMap<string, string>): void {
 
 const screens = new Map<string, string>()
 const binary = realConsuls().at(-1) ?? (await reference())
-const lab = await Lab.up({servers: 5, manager: 'systemd', binary})
-const operator = new Operator(lab, 'ops', 'prod')
+let lab = await Lab.up({servers: 5, manager: 'systemd', binary})
+let operator = new Operator(lab, 'ops', 'prod')
 
 /** Runs quorate on a terminal, and answers its questions. When it ends, tmux drops the first line, which is empty. */
 async function record(name: string, ...words: readonly string[]): Promise<string> {
@@ -88,9 +86,26 @@ async function recordWatch(): Promise<void> {
       TERM: 'xterm-256color',
     },
   )
-  await sleep(8000)
-  screens.set('watch', `$ quorate watch\n${window.screen}`)
-  window.close()
+  try {
+    await eventually('the live screen', async () => window.screen.includes('server4') || undefined, 120_000)
+    screens.set('watch', `$ quorate watch\n${window.screen.replace(/\n{3,}/g, '\n\n')}`)
+  } finally {
+    window.close()
+  }
+}
+
+/** With new reference servers, because recent versions of Consul find moved peers through gossip. */
+async function recordReaddress(): Promise<void> {
+  operator.leave()
+  await lab.down()
+  lab = await Lab.up({servers: 3, manager: 'systemd'})
+  await lab.put(await lab.leader(), KEYS)
+  await lab.kill(...lab.numbers)
+  for (const host of lab.numbers) lab.readdress(host, `192.168.1.2${host}`)
+  await Promise.all(lab.numbers.map(async host => lab.boot(host)))
+  await lab.leaderless(lab.numbers)
+  operator = new Operator(lab, 'ops', 'prod')
+  await record('readdress', 'readdress')
 }
 
 try {
@@ -116,15 +131,15 @@ try {
   await record('add-server', 'add-server', 'server3')
   await record('restart', 'restart')
   await record('replace-server', 'replace-server', 'server1', 'server4')
-  copyFileSync(binary.path, PROGRAM)
-  await record('upgrade', 'upgrade', '--to', PROGRAM)
+  copyFileSync(binary.path, join(operator.home, 'consul'))
+  await record('upgrade', 'upgrade', '--to', './consul')
   await record('remove-server', 'remove-server', 'server2')
   await record('backup', 'backup')
   await recordWatch()
   await record('report', 'report', operator.plans().at(-1) ?? '')
+  await recordReaddress()
   replaceScreens(screens)
 } finally {
-  rmSync(PROGRAM, {force: true})
   operator.leave()
   await lab.down()
 }
