@@ -9,7 +9,7 @@ export default class BackupCommand extends BaseCommand<Backup> {
   static override description =
     'Saves a verified snapshot of the leader, the ID, address, version and settings of each server, and a peers.json for a ' +
     'recovery. The files lie below ~/.local/state/quorate/backups, and only you can read them. `consul snapshot restore` reads ' +
-    'snapshot.tgz. Old backups stay until you delete them.\n\n' +
+    'snapshot.tgz. settings.json has the config files with their keys and tokens. Old backups stay until you delete them.\n\n' +
     'If servers do not answer later, `doctor` and `recover` show what the newest backup says about them, and how old it is.'
   static override examples = [
     '<%= config.bin %> <%= command.id %> --cluster prod',

@@ -20,6 +20,9 @@ t.test('a backup of a local cluster can be restored, and there is none without a
   t.equal(servers.length, 3)
   const peers = JSON.parse(readFileSync(join(path, 'peers.json'), 'utf8')) as {id: string}[]
   t.same(peers.map(({id}) => id).sort(), servers.map(({id}) => id).sort())
+  t.match(JSON.parse(readFileSync(join(path, 'settings.json'), 'utf8')), [
+    {host: 'server1', files: [{text: /retry_join/}]},
+  ])
   const archive = readFileSync(join(path, 'snapshot.tgz'))
   const leader = JSON.parse(run('cluster', 'status', '--json').stdout) as {
     result: {agents: {address: string}[]}

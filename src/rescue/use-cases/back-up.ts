@@ -11,6 +11,8 @@ import {saveBackup} from '../files/backup-files.js'
 import type {Fleet} from '../fleet/fleet.js'
 import type {Backup, BackupRecord} from '../observe/backup.js'
 import {BACKUP_FORMAT} from '../observe/backup.js'
+import type {ObservedHost} from '../observe/observe-host.js'
+import {readGossipKey, readSettingsFiles} from './read-text.js'
 
 /** Saves a verified snapshot of a cluster that has a leader, with its peer set and a peers.json for a recovery. */
 export async function backUp(fleet: Fleet, directory: string): Promise<Backup> {
@@ -43,8 +45,26 @@ export async function backUp(fleet: Fleet, directory: string): Promise<Backup> {
   const path = await saveBackup(directory, record, {
     'snapshot.tgz': snapshot.value,
     'peers.json': peersJsonOf(state),
+    'settings.json': `${JSON.stringify(await Promise.all(hosts.map(settingsOf)), undefined, 2)}\n`,
   })
   return {...record, path}
+}
+
+/** The settings files of a server as they are, and its gossip key. A new server needs both. They are never printed. */
+async function settingsOf({server, connection}: ObservedHost): Promise<object> {
+  const {host, config} = server
+  if (connection === undefined || config.kind === 'unread')
+    return {host, unread: 'Its settings were not read.'}
+  try {
+    return {
+      host,
+      files: await readSettingsFiles(connection, server),
+      gossipKey: await readGossipKey(connection, server),
+    }
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error
+    return {host, unread: error.message}
+  }
 }
 
 function serversOf({peerSet, servers}: ClusterState): BackupRecord['servers'] {

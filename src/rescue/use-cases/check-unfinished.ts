@@ -5,7 +5,7 @@ import {openTraces} from '../cluster/open-traces.js'
 import type {Fleet} from '../fleet/fleet.js'
 import type {FleetObservation} from '../observe/observation.js'
 import {plannerClusterOf} from '../plan/planner-cluster.js'
-import {canRollBack} from '../plan/rollback.js'
+import {canRollBack} from '../plan/can-roll-back.js'
 
 /**
  * Refuses to work on hosts that an unfinished plan of this machine has locked. Another plan could not lock them, and the

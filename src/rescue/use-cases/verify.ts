@@ -7,7 +7,7 @@ import {isStartStep, stepsOf, writeActions} from '../apply/plan-steps.js'
 import type {VerifyTimes} from '../apply/run-verification.js'
 import type {Fleet} from '../fleet/fleet.js'
 import type {Plan} from '../plan/plan.js'
-import {canRollBack} from '../plan/rollback.js'
+import {canRollBack} from '../plan/can-roll-back.js'
 import type {Verification} from '../verify/verification.js'
 import {historyOf} from './history.js'
 
