@@ -76,6 +76,8 @@ export interface ServerApi {
   transferLeader(): Promise<ActionResult>
   /** A peer that the leader does not have is a success. */
   removePeer(peer: PeerToRemove): Promise<ActionResult>
+  /** Asks the server to leave the cluster and end. Only the peer set of the others shows whether it did. */
+  leave(): Promise<ActionResult>
   /** Tells the cluster that a member is gone for good. A member that gossip does not know is a success. */
   forceLeave(node: string): Promise<ActionResult>
   /** Writes a test key named after the plan through the leader, reads it back from the leader, and deletes it. */

@@ -2,6 +2,8 @@
 import t from 'tap'
 import type {Test} from 'tap'
 import {call, until} from '../helpers/agents.js'
+import type {TmuxWindow} from '../helpers/tmux.js'
+import {eventually} from '../lab/lab.js'
 import {Rollout} from './rollout.js'
 
 /** Adds servers that do not run yet, and returns the address of the first server. */
@@ -20,17 +22,30 @@ async function peersOf(url: string): Promise<{readonly voters: readonly string[]
   return {voters: voters.sort(), all: servers.length}
 }
 
+/** Confirms each plan of a command, and returns its last screen. */
+async function confirmAll(t: Test, window: TmuxWindow): Promise<string> {
+  const question = (): string | undefined => /^\? .*(\n.*)?$(?![^])/m.exec(window.screen)?.[0]
+  for (;;) {
+    const asked = await eventually('a question or the end', async () => window.exit ?? question(), 300_000)
+    if (typeof asked === 'number') return window.screen
+    t.match(window.screen, /^PLAN /m, 'the plan and its question fit the screen')
+    window.types(asked.includes('Type local') ? 'local' : 'y')
+    await until('the answer to be taken', () => question() === undefined || undefined)
+  }
+}
+
 const three = ['server1', 'server2', 'server3']
 
-t.test('a cluster grows from one to three servers, and clients write all the time', async t => {
+t.test('a cluster grows from one to three servers and back, and clients write all the time', async t => {
   const rollout = await Rollout.start(t, 1)
   await prepare(t, rollout, 'server2', 'server3')
-  const added = await rollout.quorate('add-server', 'server2', 'server3', '--yes')
-  t.equal(added.code, 0, added.out)
-  t.match(added.out, /DONE in .* local has a leader and 3 voters, and is verified/)
+  const adding = rollout.inTerminal(t, {columns: 80, rows: 24}, 'add-server', 'server2', 'server3')
+  t.match(await confirmAll(t, adding), /DONE in .* local has a leader and 3 voters, and is verified/)
   for (const {name, address} of await rollout.agents())
     t.same((await peersOf(`http://${address}:8500`)).voters, three, name)
   t.match(await rollout.quorate('add-server', 'server2'), {code: 0, out: /NOTHING TO DO/})
+  const removing = rollout.inTerminal(t, {columns: 200, rows: 50}, 'remove-server', 'server1', 'server3')
+  t.match(await confirmAll(t, removing), /DONE in .* local has a leader and 1 voter, and is verified/)
   await rollout.end(t)
 })
 

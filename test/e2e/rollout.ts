@@ -7,6 +7,7 @@ import {join} from 'node:path'
 import {setTimeout as sleep} from 'node:timers/promises'
 import type {Test} from 'tap'
 import {CLI} from '../helpers/paths.js'
+import {TmuxWindow} from '../helpers/tmux.js'
 import {checkLoad, WatchedLoad} from './watched-load.js'
 
 /** How a quorate command ended. */
@@ -26,7 +27,7 @@ interface AgentView {
 export class Rollout {
   readonly #home = mkdtempSync(join(tmpdir(), 'quorate-rollout-'))
   readonly #env = {
-    PATH: process.env['PATH'],
+    PATH: process.env['PATH'] ?? '',
     HOME: this.#home,
     XDG_STATE_HOME: this.#home,
     QUORATE_RECONCILE: '5',
@@ -52,6 +53,17 @@ export class Rollout {
   /** Runs a quorate command to its end. */
   async quorate(...words: readonly string[]): Promise<CommandEnd> {
     return this.begin(...words).ended
+  }
+
+  /** Starts a quorate command in a terminal. */
+  inTerminal(
+    t: Test,
+    size: {readonly columns: number; readonly rows: number},
+    ...words: readonly string[]
+  ): TmuxWindow {
+    const window = new TmuxWindow([process.execPath, CLI, ...words], size, this.#env)
+    t.teardown(() => window.close())
+    return window
   }
 
   /** Starts a quorate command, so that the test can kill it. */

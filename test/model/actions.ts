@@ -221,6 +221,14 @@ export class ModelActions implements HostActions {
       this.#world.transferLeader() ? ok('transferred') : failed('No cluster leader'),
     )
   }
+  leave(): Promise<ActionResult> {
+    return this.#do('leave', () => {
+      const {name, nodeId, address} = this.#model.identity
+      this.#world.removePeer(nodeId, address)
+      this.#world.kill(name)
+      return ok('left')
+    })
+  }
   removePeer(peer: {id: string; address: string}): Promise<ActionResult> {
     return this.#do('removePeer', () =>
       this.#world.removePeer(peer.id, peer.address) ? ok('removed') : failed('No cluster leader'),

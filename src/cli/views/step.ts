@@ -176,6 +176,8 @@ function phraseOf(step: Step, plan: Plan, tense: Tense): Phrase {
       return ['join', listNames(action.addresses.map(address => printable(address, 60)))]
     case 'transfer-leader':
       return ['ask', 'the leader to transfer leadership', ', if its version can do that']
+    case 'leave':
+      return ['ask', 'the server to leave the cluster']
     case 'remove-peer':
       return ['remove', `${peerText(action, plan)} from the peer set`]
     case 'copy-program':

@@ -137,6 +137,7 @@ export interface HostActions {
   join(addresses: readonly string[]): Promise<ActionResult>
   /** Asks the leader to let another server lead. */
   transferLeader(): Promise<ActionResult>
+  leave(): Promise<ActionResult>
   removePeer(peer: PeerToRemove): Promise<ActionResult>
   forceLeave(node: string): Promise<ActionResult>
   /** Copies a program from this machine to the host, and checks that it runs there. */
@@ -169,6 +170,7 @@ export type HostQuestions = Pick<
   | 'watchCommitment'
   | 'join'
   | 'transferLeader'
+  | 'leave'
   | 'removePeer'
   | 'forceLeave'
 >

@@ -280,6 +280,10 @@ class RemoteHost implements HostActions {
     return this.#parts.questions.removePeer(peer)
   }
 
+  leave(): Promise<ActionResult> {
+    return this.#parts.questions.leave()
+  }
+
   forceLeave(node: string): Promise<ActionResult> {
     return this.#parts.questions.forceLeave(node)
   }

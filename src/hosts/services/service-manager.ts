@@ -46,6 +46,8 @@ export interface ServiceManager {
   readUser?(probed: ProbedService): string | undefined
   /** Whether it runs the server in a container, whose program belongs to an image. */
   readonly isContainer?: true
+  /** Whether its block also keeps a server down that ends by itself. */
+  readonly blocksRestarts?: true
   /** The command that prints the server's log; absent if the log is a file. */
   logCommand?(unit: string): string
   /** Commands that an operator can paste. `onHost` makes one that runs on the host as root. Empty if none is known. */

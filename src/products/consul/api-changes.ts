@@ -12,6 +12,8 @@ const LIMITS = {timeoutMs: 10_000, maxBytes: 65_536}
 const SNAPSHOT_LIMITS = {timeoutMs: 600_000, maxBytes: 1024 * 1024 * 1024}
 /** A server refuses connections after its start until it has read its log store, which can take seconds. */
 const START_MS = 60_000
+/** A server that leaves waits for gossip and for its clients. */
+const LEAVE_MS = 60_000
 const API_CHECK_EVERY_MS = 500
 
 /** Asks for a read that the leader answers only after a quorum has confirmed that it still leads. */
@@ -71,6 +73,14 @@ export const transferLeader = (api: ConsulApi): Promise<ActionResult> =>
 export function removePeer(api: ConsulApi, {id, address, byId}: PeerToRemove): Promise<ActionResult> {
   const which = byId ? `id=${encodeURIComponent(id)}` : `address=${encodeURIComponent(address)}`
   return send(api, 'DELETE', `/v1/operator/raft/peer?${which}`, /was not found in the Raft configuration/)
+}
+
+/** Asks the server to leave (Consul 0.7.2 and later). It can end before it has answered. */
+export async function leave(api: ConsulApi): Promise<ActionResult> {
+  const answer = await request(api, '/v1/agent/leave', {method: 'PUT', ...LIMITS, timeoutMs: LEAVE_MS})
+  return answer.kind === 'answered' && answer.status !== 200
+    ? {ok: false, failure: 'failed', note: answerText(answer)}
+    : {ok: true, already: false, note: 'PUT /v1/agent/leave'}
 }
 
 /** Changes the state of a member to left, or to leaving if gossip has not noticed yet that the member failed. */

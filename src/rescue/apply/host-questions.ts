@@ -59,6 +59,7 @@ export function makeHostQuestions(parts: HostQuestionsParts): HostQuestions {
     watchCommitment: async times => (api === undefined ? noApi : await watchCommitment(clock, api, times)),
     join: async addresses => (await api?.join(addresses)) ?? noApi,
     transferLeader: async () => (await api?.transferLeader()) ?? noApi,
+    leave: async () => (await api?.leave()) ?? noApi,
     removePeer: async peer => (await api?.removePeer(peer)) ?? noApi,
     forceLeave: async node => (await api?.forceLeave(node)) ?? noApi,
   }

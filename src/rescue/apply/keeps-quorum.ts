@@ -10,6 +10,7 @@ import type {Answer, HostActions} from '../../hosts/actions/host-actions.js'
 import {upOf} from '../plan/online.js'
 import type {Plan, Step} from '../plan/plan.js'
 import type {PlanHosts} from './plan-hosts.js'
+import {leavesIn} from './plan-steps.js'
 
 /** Long enough for an election. */
 const QUORUM_WITHIN_MS = 30_000
@@ -23,6 +24,7 @@ export async function whyQuorumNeeds(
   clock: Clock,
 ): Promise<string | undefined> {
   if ((action.do !== 'block-service' && action.do !== 'stop-service') || !isRollout(plan)) return undefined
+  if (leavesIn(plan, host) && action.do === 'block-service') return undefined
   const untilMs = clock.nowMs() + QUORUM_WITHIN_MS
   for (;;) {
     const why = await countVoters(plan, hosts, host)

@@ -7,7 +7,7 @@ import type {
 } from '../../hosts/actions/host-actions.js'
 import type {PlanHost} from '../../hosts/actions/plan-host.js'
 import type {Plan} from '../plan/plan.js'
-import {isStartStep, stepsOf} from './plan-steps.js'
+import {isStartStep, leavesIn, stepsOf} from './plan-steps.js'
 
 /**
  * Access to the hosts of a plan: one connection to each, and answers that are never older than the question. Several steps
@@ -123,8 +123,10 @@ export async function excludedButRunning(
   hasBegun: (step: string) => boolean,
 ): Promise<string | undefined> {
   const starts = stepsOf(plan).filter(isStartStep)
+  const stopsLater = (host: string): boolean =>
+    stepsOf(plan).some(step => step.host === host && step.action.do === 'stop-service' && !hasBegun(step.id))
   const names = plan.hosts
-    .filter(({role}) => role === 'excluded')
+    .filter(({host, role}) => role === 'excluded' && !(leavesIn(plan, host) && stopsLater(host)))
     .map(({host}) => host)
     .filter(host => !starts.some(step => step.host === host && hasBegun(step.id)))
   const found = await hostsNotStopped(hosts, names, {stopped: true, blocked: true})

@@ -18,3 +18,7 @@ export const readActions: ReadonlySet<string> = new Set<Action['do']>(['check-lo
 /** Whether the server can run from this step on: unblocked, its service manager may start it at any time. */
 export const isStartStep = ({action}: Step): boolean =>
   action.do === 'unblock-service' || action.do === 'start-service'
+
+/** Whether the plan asks a server to leave. It runs until then, although it is blocked. */
+export const leavesIn = (plan: Plan, host: string): boolean =>
+  stepsOf(plan).some(step => step.host === host && step.action.do === 'leave')

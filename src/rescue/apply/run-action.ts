@@ -62,6 +62,8 @@ export async function runAction(
       return await actions.join(action.addresses)
     case 'transfer-leader':
       return await transferLeader(actions, context.clock)
+    case 'leave':
+      return await actions.leave()
     case 'remove-peer':
       return await actions.removePeer(action)
     case 'force-leave':
@@ -93,6 +95,8 @@ export async function hasEffect(actions: HostActions, action: HostAction): Promi
       return await is(actions.checkStopped(), check => !check.blocked)
     case 'start-service':
       return await is(actions.isRunning(), running => running)
+    case 'leave':
+      return await is(actions.isRunning(), running => !running)
     case 'write-file':
       return await is(actions.sha256Of(action.path), sha256 => sha256 === action.sha256)
     case 'fence':

@@ -6,6 +6,7 @@ import type {PlanHost} from '../../hosts/actions/plan-host.js'
 import {hasQuorum, quorumSize} from '../../common/quorum.js'
 import {valueOf} from '../../common/reading.js'
 import {listNames} from '../../common/text.js'
+import {SERVICE_MANAGERS} from '../../hosts/services/registry.js'
 import {apiAccessHint, apiProblem} from '../cluster/api-access.js'
 import {isMember} from '../cluster/gossip-member.js'
 import type {VoterStatus} from '../cluster/voter-status.js'
@@ -38,6 +39,7 @@ import {
   lockPhase,
   unlockPhase,
 } from './steps.js'
+import {checkStoresKept} from './stores-kept.js'
 
 const CHANGED_WITHIN_MS = 30_000
 /**
@@ -98,7 +100,15 @@ export function orderRemovals(
   const place = ({live}: Removal): number =>
     live === undefined ? 0 : live.running !== 'yes' ? 1 : leads(cluster, live) ? 3 : 2
   const inOrder = [...removals].sort((a, b) => place(a) - place(b))
-  return checkQuorumKept(cluster, before, inOrder, upIds) ?? inOrder
+  const removed = inOrder.flatMap(({live}) => live?.host ?? [])
+  const lastCopy = removed.length === 0 ? undefined : checkStoresKept(cluster, removed)
+  return lastCopy ?? checkQuorumKept(cluster, before, inOrder, upIds, canLeave) ?? inOrder
+}
+
+/** Whether a server can end by itself and stay down. Up to Consul 0.6, the last server would not elect itself. */
+function canLeave({live}: Removal): boolean {
+  const service = live === undefined || live.legacy ? undefined : valueOf(live.observed.service)
+  return service !== undefined && SERVICE_MANAGERS[service.manager].blocksRestarts === true
 }
 
 /** Refuses a plan that removes several servers that were reached. Each of them needs a healthy cluster. */
@@ -143,15 +153,18 @@ export function checkQuorumKept(
   before: Configuration,
   removals: readonly Removal[],
   upIds: ReadonlySet<string>,
+  mayLeave: (removal: Removal) => boolean = () => false,
 ): Refusal | undefined {
   let all = voters(before)
   let up = all.filter(({id}) => upIds.has(String(id)))
-  for (const {peer, target} of removals) {
+  for (const removal of removals) {
+    const {peer, target} = removal
     if (!all.some(({id}) => id === peer.id)) continue
     const name = targetName(target)
     const down = all.filter(server => !up.includes(server) && server.id !== peer.id)
     const othersUp = up.filter(({id}) => id !== peer.id)
-    if (othersUp.length < up.length && !hasQuorum(all.length, othersUp.length))
+    const leaves = all.length === 2 && up.length === 2 && mayLeave(removal)
+    if (!leaves && othersUp.length < up.length && !hasQuorum(all.length, othersUp.length))
       return breaksQuorum(cluster, `Removing ${name}`, down, `with ${name} stopped, ${upOf(othersUp, all)}`)
     all = all.filter(({id}) => id !== peer.id)
     up = othersUp
@@ -341,13 +354,25 @@ export function removalPhases(
   let servers = parts.before.servers
   for (const removal of parts.removals) {
     const host = fenced.find(host => host.host === removal.live?.host)
+    const isOneOfTwo =
+      voters({servers}).length === 2 && voters({servers}).some(({id}) => id === removal.peer.id)
+    servers = servers.filter(server => server.id !== removal.peer.id)
     if (host !== undefined) {
       if (removal.live !== undefined && leads(parts.cluster, removal.live))
         list.add('change', [{host: host.host, action: {do: 'transfer-leader'}, undo: undefined}])
-      stopPhases(list, [host], () => reasonForSigkill(removal.live))
+      // The other voter is no quorum until this one has left
+      const leave: readonly StepDraft[] = [
+        {
+          host: host.host,
+          action: {do: 'leave'},
+          requires: [{is: 'leader', hosts: [...names, host.host]}],
+          undo: 'start',
+        },
+        awaitStep(parts.via.host, {is: 'configuration', host: parts.via.host, servers}, CHANGED_WITHIN_MS),
+      ]
+      stopPhases(list, [host], () => reasonForSigkill(removal.live), isOneOfTwo ? leave : [])
       fencePhase(list, [host], stoppedConditions([host], []), parts.id)
     }
-    servers = servers.filter(server => server.id !== removal.peer.id)
     const leading: readonly Condition[] = [{is: 'leader', hosts: names}]
     const withinMs = removal.how === 'force-leave' ? RECONCILED_WITHIN_MS : CHANGED_WITHIN_MS
     if (host !== undefined)

@@ -100,6 +100,7 @@ const action = z.discriminatedUnion('do', [
   z.object({do: z.literal('join'), addresses: z.array(text)}),
   /** Asks the leader to transfer leadership. If it cannot, the step succeeds, because its stop has the same effect. */
   z.object({do: z.literal('transfer-leader')}),
+  z.object({do: z.literal('leave')}),
   z.object({do: z.literal('remove-peer'), id: text, address: text, byId: z.boolean()}),
   z.object({do: z.literal('force-leave'), node: text}),
   /** Copies a program from this machine to the host, and checks that it runs there. Owner and mode are those of `program`. */

@@ -13,6 +13,7 @@ import {nothingLost} from './data-statement.js'
 import {checkManageable, checkUnmasked, planHost} from './hosts.js'
 import {refuseWithoutLeader} from './no-leader.js'
 import {breaksQuorum, upOf, upVoterIds} from './online.js'
+import {checkStoresKept} from './stores-kept.js'
 import {believedSet} from './peer-sets.js'
 import type {Action, OpenRisk, Phase, PlanResult} from './plan.js'
 import type {PlannerCluster, PlannerServer} from './planner-cluster.js'
@@ -64,6 +65,8 @@ export function planRestart(
   if (isRefusal(restarting)) return restarting
   const refusal =
     restarting.map(server => checkServer(server, fleet, upgrade)).find(found => found !== undefined) ??
+    // With three voters, the others keep a leader and send the data again
+    (voters(before).length <= 2 ? checkStoresKept(cluster) : undefined) ??
     checkQuorumKept(cluster, before, restarting, upIds)
   if (refusal !== undefined) return refusal
 

@@ -3,8 +3,7 @@ import type {JournalEntry} from '../apply/journal.js'
 import {compareLogEnds} from '../../common/ids.js'
 import {currentRaftState} from '../cluster/raft-state.js'
 import type {FleetObservation, ServerObservation} from '../observe/observation.js'
-import type {YesNoUnknown} from '../cluster/yes-no-unknown.js'
-import type {Action, Method, Phase, Plan, PlanResult, Step} from './plan.js'
+import type {Action, Phase, Plan, PlanResult, Step} from './plan.js'
 import type {PlanHost} from '../../hosts/actions/plan-host.js'
 import {isAbsent, valueOf} from '../../common/reading.js'
 import {productFor} from '../../products/registry.js'
@@ -22,6 +21,7 @@ import {isRefusal, refuse} from './select.js'
 import type {PlannerServer, PlannerCluster} from './planner-cluster.js'
 import {leaderName, plannerClusterOf, withPeers} from './planner-cluster.js'
 import type {StepDraft} from './steps.js'
+import {hasChangedPeers, recoveries} from './can-roll-back.js'
 import {
   PhaseList,
   stoppedConditions,
@@ -48,34 +48,6 @@ interface StartedSteps {
   readonly isVerified: boolean
 }
 
-/** Methods that change the peer set while the servers are stopped, and back up everything that they change. */
-export const recoveries: ReadonlySet<Method> = new Set<Method>(['peers-json', 'best-log-alone', 'live-list'])
-
-/** Whether a step began that changes the peer set through the leader, or starts a server that rejoins without its data. */
-function hasChangedPeers({method, phases}: Plan, begun: ReadonlySet<string>): boolean {
-  const changes: readonly Action['do'][] = [
-    'remove-peer',
-    'force-leave',
-    ...(method === 'keep-side' ? (['start-service'] as const) : []),
-  ]
-  return phases.some(phase =>
-    phase.steps.some(({id, action}) => begun.has(id) && changes.includes(action.do)),
-  )
-}
-
-/**
- * Whether a plan that stopped can be rolled back, as far as its steps and the state of the cluster tell. quorate prints the
- * command only then.
- */
-export function canRollBack(plan: Plan, begun: ReadonlySet<string>, works: YesNoUnknown): boolean {
-  if (plan.method === 'add') return works !== 'no'
-  if (!recoveries.has(plan.method)) return !hasChangedPeers(plan, begun)
-  const hasStarted = plan.phases.some(phase =>
-    phase.steps.some(({id, action}) => begun.has(id) && action.do === 'start-service'),
-  )
-  return works !== 'yes' || !hasStarted
-}
-
 /**
  * Plans to roll back an earlier plan on all its hosts together. While all servers are stopped, the rollback moves
  * away the files that the plan wrote, restores what the plan or the servers changed since, and undoes the fences.
@@ -95,11 +67,12 @@ export function planRollback(
   const startedSteps = findStartedSteps(plan, entries)
   if (plan.method === 'restart') return planRestartRollback(plan, startedSteps.steps, fleet, context)
   const isRecovery = recoveries.has(plan.method)
-  if (!isRecovery && hasChangedPeers(plan, new Set(startedSteps.steps.map(({id}) => id))))
+  const cluster = withPeers(plannerClusterOf(fleet), plan.before.servers)
+  const leadsAlone = cluster.leader.exists === 'yes' && cluster.state.voters.length === 1
+  if (!isRecovery && hasChangedPeers(plan, new Set(startedSteps.steps.map(({id}) => id)), leadsAlone))
     return refuse('ROLLBACK_IMPOSSIBLE', `Plan ${plan.id} has already changed the peer set.`, [
       {why: 'Continue the plan', run: ['resume', plan.id]},
     ])
-  const cluster = withPeers(plannerClusterOf(fleet), plan.before.servers)
   const touched = plan.hosts.filter(
     ({host, role}) =>
       (role === 'survivor' || role === 'excluded') && (isRecovery || startedSteps.has(host, 'block-service')),

@@ -72,6 +72,7 @@ export function stopPhases(
   list: PhaseList,
   hosts: readonly PlanHost[],
   sigkillReason: (host: PlanHost) => string | undefined,
+  whileBlocked: readonly StepDraft[] = [],
 ): void {
   const names = hosts.map(host => host.host)
   list.add(
@@ -82,6 +83,7 @@ export function stopPhases(
       undo: 'unblock',
     })),
   )
+  for (const step of whileBlocked) list.add('change', [step])
   list.add(
     'stop',
     hosts.map(host => ({

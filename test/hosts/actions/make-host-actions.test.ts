@@ -45,6 +45,7 @@ const questions: HostQuestions = {
   transferLeader: unasked,
   removePeer: unasked,
   forceLeave: unasked,
+  leave: unasked,
 }
 const commands = {status: ['status'], start: ['start'], stop: ['stop']}
 const managers = ['systemd', 'runit', 'supervisor', 'sysv', 'upstart', 'custom'] as const

@@ -15,7 +15,7 @@ import {shortfalls} from '../../model/scenarios.js'
 import {appendEntries, asVoter} from '../../model/server.js'
 import {World} from '../../model/world.js'
 
-const names = ['a', 'b', 'c']
+const three = ['a', 'b', 'c']
 const every = process.env['QUORATE_CRASH_POINTS'] === 'all' ? 1 : 23
 
 interface Operation {
@@ -23,6 +23,7 @@ interface Operation {
   readonly event?: (world: World) => void
   readonly planIn: (world: World) => Plan
   readonly removes?: string
+  readonly names?: readonly string[]
 }
 
 const restart = (upgrade?: Upgrade): Operation => ({
@@ -39,9 +40,9 @@ function moveAll(world: World): void {
     ...asVoter(identity),
     address: serverAddress(`10.9.0.${i + 1}:8300`),
   }))
-  for (const name of names) world.kill(name)
+  for (const name of three) world.kill(name)
   for (const host of world.hosts) appendEntries(host, [{index: 11, term: 4, kind: 'peers', servers}], 4)
-  for (const name of names) world.start(name)
+  for (const name of three) world.start(name)
 }
 
 const operations: Readonly<Record<string, Operation>> = {
@@ -49,24 +50,25 @@ const operations: Readonly<Record<string, Operation>> = {
   'an upgrade by a command': restart({kind: 'command', command: 'install-consul'}),
   'the removal of the leader': removal('a'),
   'the removal of a follower': removal('b'),
+  'the removal of one of two voters': {...removal('a'), names: ['a', 'b']},
   'the removal of a dead server': {...removal('c'), event: world => world.destroy('c')},
   'a change of addresses': {
     event: moveAll,
     planIn: world => planFor(world, readdressIntent(observe(world)) ?? {}),
   },
   'the start of stopped servers': {
-    event: world => names.forEach(name => world.kill(name)),
+    event: world => three.forEach(name => world.kill(name)),
     planIn: world => planFor(world, {}),
   },
 }
 
-for (const [title, {event, planIn, removes}] of Object.entries(operations))
+for (const [title, {event, planIn, removes, names = three}] of Object.entries(operations))
   t.test(`${title} that is killed is finished by resume, or undone by rollback`, async t => {
     const {bad, moments} = await killAnywhere({
       every,
       make: () => {
         const world = new World('1.8.19', names)
-        world.seed(names, {a: 9, b: 9, c: 9})
+        world.seed(names, Object.fromEntries(names.map(name => [name, 9])))
         for (const name of names) world.start(name)
         world.pass(20_000)
         event?.(world)

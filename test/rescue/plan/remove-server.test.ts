@@ -7,7 +7,16 @@ import {
   serversLeft,
 } from '../../../src/rescue/plan/remove-server.js'
 import {toleranceOf} from '../../../src/rescue/plan/tolerance.js'
-import {fleet, liveConsul, missing, peerSet, silent, stoppedConsul, withFacts} from '../../helpers/fleet.js'
+import {
+  fleet,
+  liveConsul,
+  missing,
+  peerSet,
+  serviceOf,
+  silent,
+  stoppedConsul,
+  withFacts,
+} from '../../helpers/fleet.js'
 import {context, outline, planned, ready, refusedWith, stepsOf} from './planning.js'
 
 const five = ['a', 'b', 'c', 'd', 'e']
@@ -71,7 +80,18 @@ t.test('S11: nothing is removed if a later removal would lose the quorum', async
     why: 'Removing c would lose the quorum: with c stopped, 2 of 4 voters are up and 3 are needed.',
     hints: [{run: ['remove-server', 'd']}],
   })
-  t.match(remove(led(['a', 'b']), 'b'), {code: 'BREAKS_QUORUM', hints: [{why: 'Add a server first'}]})
+})
+
+t.test('S11: one of two voters leaves before its stop, unless it would be started again', async t => {
+  const two = led(['a', 'b'])
+  t.same(outline(planned(remove(two, 'b'))).slice(1, 5), [
+    'block b:block-service',
+    'change b:leave',
+    'change a:await',
+    'stop b:stop-service',
+  ])
+  const supervised = two.map(server => withFacts(server, {service: serviceOf({manager: 'supervisor'})}))
+  t.match(remove(supervised, 'b'), {code: 'BREAKS_QUORUM', hints: [{why: 'Add a server first'}]})
 })
 
 t.test('without a leader there is no plan, and recover is named', async t => {

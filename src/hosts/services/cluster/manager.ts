@@ -11,6 +11,7 @@ function agentArguments({unit}: Service): readonly string[] {
 
 /** `quorate cluster`, which runs the agents of local clusters. Nothing restarts an agent, and a boot does not start it. */
 export const cluster: ServiceManager = {
+  blocksRestarts: true,
   probe,
   readStatus: ({unit, status}) => {
     const lines = status.slice(0, STATUS_TEXT_MAX).split('\n')

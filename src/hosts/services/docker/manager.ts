@@ -6,6 +6,7 @@ import unblock from './unblock.sh.js'
 
 /** Containers of docker, by its command and their restart policy. */
 export const docker: ServiceManager = {
+  blocksRestarts: true,
   ...containerManager('docker', {block, isBlocked, unblock}),
   unblockCommands: ({unit}, {file, text}, onHost) => [
     onHost('docker', 'update', `--restart=${/restart: ([a-z-]+(?::\d+)?)/.exec(text)?.[1] ?? 'no'}`, unit),

@@ -12,6 +12,7 @@ import unblock from './unblock.sh.js'
 
 /** runit, by `sv` and the service directory. */
 export const runit: ServiceManager = {
+  blocksRestarts: true,
   probe,
   readStatus: ({unit, status, nowMs, section}) => {
     const service = parseSvStatus(status, unit, nowMs)

@@ -12,6 +12,7 @@ import unblock from './unblock.sh.js'
 
 /** systemd, by `systemctl` and drop-ins that last until the unblock or the next boot. */
 export const systemd: ServiceManager = {
+  blocksRestarts: true,
   probe,
   readStatus: ({status}) => parseSystemctlShow(status, 0), // the probe asks for UTC
   readUser: ({status}) => /^User=(.+)$/m.exec(status)?.[1] ?? (status.includes('User=') ? 'root' : undefined),

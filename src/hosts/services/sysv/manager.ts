@@ -12,6 +12,7 @@ import unblock from './unblock.sh.js'
 
 /** System V scripts in /etc/init.d. */
 export const sysv: ServiceManager = {
+  blocksRestarts: true,
   probe,
   readStatus: ({unit, status, exitCode, section}) => {
     const service = parseSysvStatus(status, exitCode, unit)
