@@ -1,5 +1,5 @@
 import type {Lineage} from '../cluster/lineages.js'
-import {groupByLineage, relateLogs} from '../cluster/lineages.js'
+import {groupByLineage} from '../cluster/lineages.js'
 import {listNames} from '../../common/text.js'
 import {noLogsText} from '../cluster/log-text.js'
 import {usesNodeId} from '../cluster/server-state.js'
@@ -7,14 +7,11 @@ import {isIpAddress} from '../../formats/address.js'
 import type {Configuration, Server} from '../../common/configuration.js'
 import {voters} from '../../common/configuration.js'
 import type {LogEnd} from '../../common/ids.js'
-import {compareLogEnds, logEndText} from '../../common/ids.js'
-import type {DataStatement, SaferOption, OpenRisk, PeersFixIntent, Plan, PlanResult} from './plan.js'
+import type {SaferOption, OpenRisk, PeersFixIntent, Plan, PlanResult} from './plan.js'
 import {quorumSize} from '../../common/quorum.js'
 import {assemblePlan} from './assemble.js'
 import type {PlanRequest} from './context.js'
-import {dataStatement} from './data-statement.js'
 import type {RecoveryDecision} from './recovery-decision.js'
-import type {Declarations} from './declarations.js'
 import {checkAllDeclared, declare} from './declarations.js'
 import {findUnfencedServers} from './unfenced.js'
 import {checkFenceable, checkManageable, checkUnmasked, checkWritable, deadHost, planHost} from './hosts.js'
@@ -31,9 +28,10 @@ import {isRefusal, refuse, select, selectLog, targetName} from './select.js'
 import type {PlannerServer, PlannerCluster} from './planner-cluster.js'
 import {hasUnreadLog, withOnlyPeers} from './planner-cluster.js'
 import {findEarlierLeavers} from './start.js'
-import {chooseStrategy, knownCommitIndex} from './strategy.js'
+import {chooseStrategy} from './strategy.js'
 import type {RankedSurvivor} from './survivors.js'
-import {survivorLog, knownTerms, rankSurvivors} from './survivors.js'
+import {survivorLog, rankSurvivors} from './survivors.js'
+import {betterLogs, stateData} from './recovery-data.js'
 
 /** Plans a recovery without the lost servers, for a cluster without a leader. */
 export function planRecovery(
@@ -218,86 +216,6 @@ function decide(
         !excluded.some(({target}) => target.server?.host === server.host),
     ),
   }
-}
-
-const isRelated = (a: PlannerServer, b: PlannerServer): boolean =>
-  a === b || ['same', 'diverged'].includes(relateLogs(a.state, b.state).kind)
-
-/**
- * Better logs on servers that the operator removes. Refuses to give up one that could be used (S24): that server must be kept
- * until there is a leader.
- */
-function betterLogs(declared: Declarations, best: RankedSurvivor): readonly string[] | Refusal {
-  const givenUp: string[] = []
-  for (const {server} of declared.excluded) {
-    if (server?.end === undefined || server.empty || !isRelated(best.server, server)) continue
-    if (compareLogEnds(server.end, best.end) <= 0) continue
-    const unusable = checkManageable(server) ?? checkUnmasked(server) ?? checkWritable(server)
-    if (unusable === undefined)
-      return refuse(
-        'REMOVES_BEST_LOG',
-        `Cannot remove ${server.host} now: it has the best log (${logEndText(server.end)}). ` +
-          `The best log on the remaining servers ends at ${logEndText(best.end)} (${best.server.host}).`,
-        [{why: `Keep ${server.host} for the recovery. Remove it through the leader afterwards`}],
-      )
-    givenUp.push(
-      `The log of ${server.host} ends at ${logEndText(server.end)}, after ${logEndText(best.end)} on ${best.server.host}, and is not used. ${unusable.why}`,
-    )
-  }
-  return givenUp
-}
-
-/** IDs of the servers whose log was compared with the best log: survivors and excluded servers. */
-function comparedIds(
-  declared: Declarations,
-  ranked: readonly RankedSurvivor[],
-  best: RankedSurvivor,
-): ReadonlySet<string> {
-  const excluded = declared.excluded.flatMap(target => {
-    const {server} = target
-    if (server?.end === undefined || server.empty || compareLogEnds(server.end, best.end) > 0) return []
-    return isRelated(best.server, server) ? [server] : []
-  })
-  const all = [...ranked.map(survivor => survivor.server), ...excluded]
-  // A server that was removed still counts in the peer set before that
-  return new Set(
-    all.flatMap(({peer, certain, state}) =>
-      peer === undefined ? (state.nodeId ?? []) : certain ? String(peer.id) : [],
-    ),
-  )
-}
-
-function stateData({
-  before,
-  declared,
-  ranked,
-  best,
-  unrelated,
-}: Pick<RecoveryDecision, 'before' | 'declared' | 'ranked'> & {
-  readonly best: RankedSurvivor
-  readonly unrelated: readonly PlannerServer[]
-}): DataStatement {
-  const compared = comparedIds(declared, ranked, best)
-  const count = (set: Configuration): {readonly voters: number; readonly compared: number} => {
-    const all = voters(set)
-    return {voters: all.length, compared: all.filter(peer => compared.has(String(peer.id))).length}
-  }
-  const logs = ranked.flatMap(survivor => survivorLog(survivor.server) ?? [])
-  const bestLog = survivorLog(best.server)
-  const committed = bestLog === undefined ? 0 : knownCommitIndex(bestLog, logs)
-  return dataStatement({
-    sets: [before.configuration, ...before.others].map(count),
-    agreed: before.agreed,
-    best: {host: best.server.host, end: best.end},
-    committed,
-    committedTerm: knownTerms(best.server).get(committed),
-    unrelated: [
-      ...declared.excluded
-        .flatMap(({server}) => server ?? [])
-        .filter(server => !server.empty && server.end !== undefined && !isRelated(best.server, server)),
-      ...unrelated,
-    ].map(({host}) => host),
-  })
 }
 
 function checkAndMakePlan(
