@@ -1,5 +1,6 @@
 import type {Configuration} from '../../common/configuration.js'
-import {valueOf} from '../../common/reading.js'
+import type {Reading} from '../../common/reading.js'
+import {isAbsent, valueOf} from '../../common/reading.js'
 import {compareNames} from '../../common/text.js'
 import {isIpAddress, parseHostPort} from '../../formats/address.js'
 import {canonicalIp} from '../../formats/address-bytes.js'
@@ -10,6 +11,7 @@ const ipOf = (address: string): string => parseHostPort(address)?.host ?? addres
 
 /** A bootstrap and a forced recovery both give the peer set this index. A change by a leader gives it a higher one. */
 const FIRST_INDEX = 1
+const isUnchanged = ({index}: Configuration): boolean => index !== undefined && index <= FIRST_INDEX
 
 /**
  * The addresses of servers outside the peer set that these servers would meet after their start, and that quorate did not
@@ -28,8 +30,7 @@ export function findUnseenServers(
     const config = valueOf(observed.config)
     return config === undefined ? [] : [...config.retryJoin, ...config.startJoin]
   })
-  const isUnchanged = before.index !== undefined && before.index <= FIRST_INDEX
-  const named = [...excluded.map(({address}) => address), ...(isUnchanged ? joined : [])]
+  const named = [...excluded.map(({address}) => address), ...(isUnchanged(before) ? joined : [])]
   const ips = named.map(ipOf).filter(isIpAddress).map(canonicalIp)
   const peers = new Set(before.servers.map(({address}) => canonicalIp(ipOf(address))))
   const isReached = (ip: string): boolean =>
@@ -39,4 +40,16 @@ export function findUnseenServers(
         (ownAddresses?.has(ip) === true || triedAddresses(observed).has(ip)),
     )
   return [...new Set(ips)].filter(ip => !peers.has(ip) && !isReached(ip)).sort(compareNames)
+}
+
+/** The servers on which quorate could not read the files that `findUnseenServers` needs. */
+export function mayHideServers(
+  started: readonly ServerState[],
+  before: Configuration,
+): readonly ServerState[] {
+  const failed = (reading: Reading<unknown>): boolean =>
+    reading.kind === 'unread' && !isAbsent(reading) && reading.why !== 'not-asked'
+  return started.filter(
+    ({observed}) => failed(observed.traces) || (isUnchanged(before) && failed(observed.config)),
+  )
 }

@@ -1,6 +1,6 @@
 import type {Configuration} from '../../common/configuration.js'
 import {listNames} from '../../common/text.js'
-import {findUnseenServers} from '../cluster/unseen-servers.js'
+import {findUnseenServers, mayHideServers} from '../cluster/unseen-servers.js'
 import type {OpenRisk} from './plan.js'
 import type {PlannerCluster, PlannerServer} from './planner-cluster.js'
 
@@ -10,12 +10,13 @@ export function unseenServersRisk(
   started: readonly PlannerServer[],
   before: Configuration,
 ): readonly OpenRisk[] {
-  const unseen = findUnseenServers(
-    cluster.state.servers,
-    started.map(({state}) => state),
-    before,
-  )
-  if (unseen.length === 0) return []
+  const states = started.map(({state}) => state)
+  const unseen = findUnseenServers(cluster.state.servers, states, before)
+  if (unseen.length === 0) {
+    const unread = mayHideServers(states, before).map(({host}) => host)
+    const text = `The settings or earlier plans on ${listNames(unread)} were not read. If they name a server with another leader, this start joins two clusters.`
+    return unread.length === 0 ? [] : [{code: 'UNFENCED_MAJORITY', text, mustAccept: true}]
+  }
   const [were, they, have] = unseen.length === 1 ? ['was', 'it', 'has'] : ['were', 'they', 'have']
   return [
     {

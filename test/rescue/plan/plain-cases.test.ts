@@ -1,5 +1,5 @@
 import t from 'tap'
-import {end, liveConsul, peerSet, silent, stoppedConsul} from '../../helpers/fleet.js'
+import {end, liveConsul, missing, peerSet, silent, stoppedConsul} from '../../helpers/fleet.js'
 import {outline, plan, planned, ready, refusedWith, survivors} from './planning.js'
 
 const abc = ['a', 'b', 'c']
@@ -98,4 +98,14 @@ t.test('the ID of a plan changes if the last entry of a log changes', async t =>
     ).id
   t.not(make(78), make(79))
   t.equal(make(78), make(78))
+})
+
+t.test('a start needs consent if the records of earlier plans were not read', async t => {
+  const stopped = ready(stoppedConsul, 'a', {
+    configuration: peerSet(['a'], 1),
+    facts: {traces: missing('a', 'timed-out')},
+  })
+  t.match(planned(plan([stopped])).risks, [
+    {code: 'UNFENCED_MAJORITY', text: /were not read/, mustAccept: true},
+  ])
 })
