@@ -281,7 +281,6 @@ class Agent implements RunningAgent {
   #onLanNotice(notice: GossipNotice): void {
     switch (notice.on) {
       case 'member':
-        if (notice.change === 'update') return
         return this.#memberChanged(
           notice.change === 'reap' ? {...notice.member, status: 'left'} : notice.member,
         )

@@ -1,4 +1,4 @@
-import {readFileSync} from 'node:fs'
+import {readFileSync, rmSync} from 'node:fs'
 import {join} from 'node:path'
 import t from 'tap'
 import {Agents, testAgents, call, until} from '../helpers/agents.js'
@@ -167,4 +167,24 @@ void t.test('an agent without the gossip key cannot join', async t => {
   const [first] = (await three(agents, key)) as [TestAgent]
   t.match(await call(first.url, '/v1/kv/k', 'PUT', 'v'), {status: 200})
   await t.rejects(agents.start('c9', `-join=${agents.ip('s1')}`), /Failed to join/)
+})
+
+t.test('a server that returns with a new ID before gossip has missed it is added at once', async t => {
+  const agents = testAgents(t, '71.82')
+  const slowGossip = '-hcl=gossip_lan { probe_interval = "60s" }'
+  const leader = await agents.start('s1', '-server', '-bootstrap', slowGossip)
+  await agents.leader()
+  for (const round of ['first', 'second']) {
+    const {agent, dataDir} = await agents.start(
+      's2',
+      '-server',
+      '-read-replica',
+      `-join=${leader.ip}`,
+      slowGossip,
+    )
+    const peers = async () => (await call(leader.url, '/v1/operator/raft/configuration')).text
+    t.ok(await until(`the ${round} ID`, async () => (await peers()).includes(agent.nodeId) || undefined))
+    await agents.stop('s2')
+    rmSync(dataDir, {recursive: true})
+  }
 })
