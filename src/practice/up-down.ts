@@ -266,5 +266,6 @@ async function unmountBelow(directory: string): Promise<void> {
   const mounts = await readFile('/proc/mounts', 'utf8').catch(() => '')
   const below = mounts.split('\n').flatMap(line => line.split(' ')[1] ?? [])
   for (const path of below.filter(path => path.startsWith(`${directory}/`)))
-    await promisify(execFile)('umount', [path])
+    // Lazily, because the threads of a killed server can keep its files open for a moment
+    await promisify(execFile)('umount', ['-l', path])
 }

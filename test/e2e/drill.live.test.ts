@@ -73,6 +73,7 @@ for (const {name, unplayable} of all ? SCENARIOS : SCENARIOS.slice(0, 1)) {
       if (why !== undefined) return t.pass(why)
       const state = stateHome(t)
       const {code, json} = await quorate(state, ['drill', name, '--auto'])
+      if ('error' in json) return t.fail(JSON.stringify(json))
       const {solved, score, writes, commands} = json.result
       t.match({code, solved, score}, {code: 0, solved: true, score: 100}, JSON.stringify(json.result))
       t.same(writes.givenUp, [])
