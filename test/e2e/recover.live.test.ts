@@ -32,9 +32,17 @@ const people: Readonly<Record<string, Player>> = {
   'one-survivor-behind': {lost: ['server3', 'server4', 'server5']},
   'wrong-dialect': {lost: ['server3']},
   'only-nonvoters': {lost: ['server1', 'server2', 'server3']},
-  'two-bootstrap': {prefers: /server1/},
+  'two-bootstrap': {
+    prefers: /server1/,
+    mends: async cluster => {
+      for (const server of cluster.servers) await cluster.writeFiles(server, {bootstrap_expect: undefined})
+    },
+  },
   'rolling-restart': {
-    mends: deletes((cluster, name) => join(cluster.directory, name, 'config', 'zz-tuning.json')),
+    mends: async cluster => {
+      await deletes((cluster, name) => join(cluster.directory, name, 'config', 'zz-tuning.json'))(cluster)
+      await cluster.start(cluster.servers)
+    },
   },
   'disk-full': {mends: deletes((cluster, name) => join(cluster.directory, name, 'data', 'ballast'))},
 }

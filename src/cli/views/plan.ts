@@ -228,7 +228,7 @@ function resultText(plan: Plan): string {
         ? 'The servers have their files from before the plan again.'
         : `${listNames(removedServers(plan).map(server => serverName(plan, server)))} left the peer set again. Writes continue.`
     case 'keep-side':
-      return `The cluster that you keep serves all the time, and the other servers join it. ${checks}`
+      return `The cluster that you keep goes on, and the other servers join it. ${checks}`
     case 'online':
       return `The leader changes the peer set, and writes continue. ${checks}`
     case 'add':
@@ -246,7 +246,8 @@ function resultText(plan: Plan): string {
   }
 }
 
-function lossText({data}: Plan): string {
+function lossText({data, method}: Plan): string {
+  if (method === 'keep-side') return 'all writes that only the other side has'
   if (data.lost === 'nothing') return 'nothing'
   if (data.lost === 'nothing-committed') return 'no acknowledged write'
   const {upTo} = data.kept

@@ -17,7 +17,8 @@ export interface Side {
   readonly hadQuorum: boolean
 }
 
-const countIn = (servers: readonly ServerState[], configuration: Configuration): number =>
+/** How many voters of a peer set these servers are. */
+export const countIn = (servers: readonly ServerState[], configuration: Configuration): number =>
   voters(configuration).filter(peer => servers.some(server => isAmong(server, [peer]) === 'yes')).length
 
 /** The peer set with the most voters that had servers of every side. Undefined if none is known. */

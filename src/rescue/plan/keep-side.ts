@@ -6,6 +6,7 @@ import {listNames, shellCommand} from '../../common/text.js'
 import {formatHostPort} from '../../formats/address.js'
 import {relateLogs} from '../cluster/lineages.js'
 import type {ServerState} from '../cluster/server-state.js'
+import type {QuorumSide} from '../cluster/quorum-side.js'
 import type {Side} from '../cluster/sides.js'
 import {assemblePlan} from './assemble.js'
 import type {PlanContext, PlanRequest} from './context.js'
@@ -19,7 +20,16 @@ import type {RecoveryServer} from './recovery-phases.js'
 import {reasonForSigkill, rejoinPhases} from './recovery-phases.js'
 import type {Refusal} from './select.js'
 import {isRefusal, refuse, selectLog} from './select.js'
-import {PhaseList, fencePhase, lockPhase, stopPhases, stoppedConditions, unlockPhase} from './steps.js'
+import {LEADER_WITHIN_MS} from './start-steps.js'
+import {
+  PhaseList,
+  awaitStep,
+  fencePhase,
+  lockPhase,
+  stopPhases,
+  stoppedConditions,
+  unlockPhase,
+} from './steps.js'
 
 const sideText = ({leader, servers}: Side): string => {
   const end = leader.end === undefined ? '' : `, last entry ${logEndText(leader.end)}`
@@ -43,18 +53,61 @@ function refuseToChoose(sides: readonly Side[]): Refusal {
  * the cluster that is kept one at a time. That cluster serves all the time.
  */
 export function planKeepSide(request: PlanRequest): PlanResult {
-  const {cluster, intent, context} = request
+  const {cluster, intent} = request
   const {sides} = cluster.state
   if (intent.lineage === undefined) return refuseToChoose(sides)
   const chosen = selectLog(cluster, intent.lineage)
   if (isRefusal(chosen)) return chosen
   const side = sides.find(({servers}) => servers.some(state => state === chosen.server?.state))
   if (side === undefined) return refuseToChoose(sides)
+  const lostSides = sides.filter(other => other !== side)
+  return planToKeep(
+    request,
+    side,
+    lostSides,
+    `there are ${sides.length} clusters, and you keep the one of ${side.leader.host}`,
+  )
+}
+
+/** The command that keeps the data of the quorum. */
+export const keepQuorumHint = ({side, others}: QuorumSide) => ({
+  why: `Keep the data of ${namesOf(side.servers)}. ${namesOf(others)} ${others.length === 1 ? 'joins' : 'join'} again without data`,
+  run: ['peers', 'fix', '--lineage', side.leader.host],
+})
+
+const namesOf = (servers: readonly ServerState[]): string => listNames(servers.map(({host}) => host))
+
+/** Like `planKeepSide`, if there is one leader and only one side can go on alone. */
+export function planKeepQuorum(request: PlanRequest, found: QuorumSide): PlanResult {
+  const {cluster, intent} = request
+  const {side, others} = found
+  const chosen = intent.lineage === undefined ? undefined : selectLog(cluster, intent.lineage)
+  if (chosen !== undefined && isRefusal(chosen)) return chosen
+  const reason = `the data of ${namesOf(others)} differs from that of ${namesOf(side.servers)}`
+  if (!side.servers.some(state => state === chosen?.server?.state))
+    return refuse('TWO_CLUSTERS', `The servers cannot be one cluster: ${reason}.`, [keepQuorumHint(found)])
+  return planToKeep(
+    request,
+    side,
+    others.map(server => ({leader: server, servers: [server]})),
+    reason,
+  )
+}
+
+type LostSide = Pick<Side, 'leader' | 'servers'>
+
+function planToKeep(
+  request: PlanRequest,
+  side: Side,
+  lostSides: readonly LostSide[],
+  reason: string,
+): PlanResult {
+  const {cluster, context} = request
   const scoped = withOnlyPeers(cluster, side.peerSet.servers)
   const inSide = (of: Side): readonly PlannerServer[] =>
     scoped.servers.filter(({state}) => of.servers.includes(state))
   const keptServers = inSide(side)
-  const otherSides = sides.filter(other => other !== side).flatMap(({servers}) => servers)
+  const otherSides = lostSides.flatMap(({servers}) => servers)
   // A stopped server of another side would bring its data along when it starts.
   const isApart = ({state, reached, empty, peer}: PlannerServer): boolean =>
     reached &&
@@ -93,7 +146,7 @@ export function planKeepSide(request: PlanRequest): PlanResult {
   const lost = `Writes that only ${names} accepted are not in the cluster anymore. Their raft directories are kept on the hosts.`
   const plan = assemblePlan(request, {
     method: 'keep-side',
-    reason: `there are ${sides.length} clusters, and you keep the one of ${side.leader.host}`,
+    reason,
     before: side.peerSet,
     after,
     data: {
@@ -104,13 +157,10 @@ export function planKeepSide(request: PlanRequest): PlanResult {
     },
     hosts: [...kept, ...rejoining].map(({host}) => host),
     risks: [{code: 'DIVERGED_LOGS', text: lost, mustAccept: true}],
-    checks: [
-      `${side.leader.host} leads ${listNames(keptServers.map(({host}) => host))}, which are a quorum of their peer set`,
-    ],
+    checks: [`the servers that stay are a quorum of their peer set: ${namesOf(side.servers)}`],
     phases: id =>
       keepSidePhases({plan: id, survivors: kept, excluded: rejoining, configuration: side.peerSet}, context),
   })
-  const lostSides = sides.filter(other => other !== side)
   return {kind: 'plan', plan, saferOptions: lostSides.map(exportOption)}
 }
 
@@ -134,7 +184,7 @@ export function exportCommand({observed, raftAddress}: ServerState): ShownComman
   return {run: ['kv', 'export', '--stale', '--http-addr', address]}
 }
 
-const exportOption = ({leader, servers}: Side): SaferOption => ({
+const exportOption = ({leader, servers}: LostSide): SaferOption => ({
   title: `save the keys of ${listNames(servers.map(({host}) => host))} in a file first`,
   risk: 'nothing',
   commands: [exportCommand(leader)],
@@ -150,6 +200,10 @@ function keepSidePhases(shape: Parameters<typeof rejoinPhases>[1], context: Plan
     reasonForSigkill(shape.excluded.find(server => server.host === host)?.server),
   )
   fencePhase(list, lost, stoppedConditions(lost, []), shape.plan)
+  // A server without data must not take part in their election (S31)
+  const hosts = shape.survivors.map(({host}) => host.host)
+  if (leader?.server.state.role !== 'leader')
+    list.add('verify', [awaitStep('', {is: 'leader', hosts}, LEADER_WITHIN_MS)])
   rejoinPhases(list, shape, context)
   unlockPhase(list, locked)
   return list.phases

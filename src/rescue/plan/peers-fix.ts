@@ -7,6 +7,7 @@ import {apiAccessHint, apiProblem} from '../cluster/api-access.js'
 import {countsRemovedVoters} from '../cluster/cluster-state.js'
 import {hasDeletedStore} from '../cluster/deleted-store.js'
 import {canEmptyVotersMislead} from '../cluster/empty-voters.js'
+import {findQuorumSide} from '../cluster/quorum-side.js'
 import {findOtherKeys} from '../cluster/gossip-keys.js'
 import {unansweredText} from '../cluster/leader.js'
 import {canRunTogether, groupByLineage} from '../cluster/lineages.js'
@@ -19,7 +20,7 @@ import {checkDuplicateHosts} from './reachability.js'
 import {checkStartFailures, compareEnds, findStoppedQuorum, lackCommits, planStart} from './start.js'
 import {findLastLeaver, planLastLeaver} from './last-leaver.js'
 import {findMissingFromGossip, planJoin} from './join.js'
-import {exportCommand, planKeepSide} from './keep-side.js'
+import {exportCommand, planKeepQuorum, planKeepSide} from './keep-side.js'
 import {planLiveList} from './live-list.js'
 import {timeOffline} from '../cluster/time-offline.js'
 import {serversOfOtherCluster} from '../cluster/other-cluster.js'
@@ -67,6 +68,9 @@ export function planPeersFix(
   const deleted = checkDeletedStores(cluster)
   if (deleted !== undefined) return deleted
   if (cluster.state.sides.length > 1) return repeatChoices(planKeepSide(request), cluster, intent)
+  const quorumSide =
+    intent.remove.length + intent.declaredDead.length === 0 ? findQuorumSide(cluster.state) : undefined
+  if (quorumSide !== undefined) return repeatChoices(planKeepQuorum(request, quorumSide), cluster, intent)
   const removed = selectAll(cluster, [...intent.remove, ...intent.declaredDead])
   const unclear = checkLeaderKnown(cluster, isRefusal(removed) ? [] : removed, context)
   if (unclear !== undefined) return repeatChoices(unclear, cluster, intent)
@@ -90,10 +94,11 @@ function checkDeletedStores({state, leader}: PlannerCluster): Refusal | undefine
 }
 
 /** Makes the plans for one intent from later observations. */
-export const peersFixPlanner =
-  (intent: PeersFixIntent) =>
-  (fleet: FleetObservation, context: PlanContext): PlanResult =>
-    planPeersFix(fleet, intent, context)
+export const peersFixPlanner = (intent: PeersFixIntent) =>
+  Object.assign(
+    (fleet: FleetObservation, context: PlanContext): PlanResult => planPeersFix(fleet, intent, context),
+    {comparesData: intent.lineage !== undefined},
+  )
 
 /**
  * Refuses if it is unknown whether there is a leader (S18). A server that the operator removes need not answer: the plan

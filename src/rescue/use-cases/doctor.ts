@@ -52,7 +52,7 @@ async function withBackup(fleet: Fleet, observation: FleetObservation): Promise<
  * Compares the data of the servers that follow a leader. One leader, one peer set and accepted writes do not prove that all
  * servers have the same data (safety rule S16). Without a leader the logs say more, and one server has nothing to compare with.
  */
-async function compareData(fleet: Fleet, collected: CollectedFleet): Promise<FleetObservation> {
+export async function compareData(fleet: Fleet, collected: CollectedFleet): Promise<FleetObservation> {
   const following = collected.observation.servers.filter(
     ({api}) => (valueOf(api.leader) ?? '') !== '' && api.self.kind === 'read',
   )

@@ -6,6 +6,7 @@ import type {FleetObservation} from '../observe/observation.js'
 import type {PlanContext} from '../plan/context.js'
 import type {Plan, PlanResult, SaferOption} from '../plan/plan.js'
 import {checkUnfinished} from './check-unfinished.js'
+import {compareData} from './doctor.js'
 
 /** The result of planning. Refusals are thrown with their codes. */
 export type PlanningResult =
@@ -18,7 +19,11 @@ export type PlanningResult =
   | {readonly kind: 'nothing-to-do'; readonly why: string; readonly observation: FleetObservation}
 
 /** Makes a plan from an observation: what the operator asked for. */
-export type Planner = (observation: FleetObservation, context: PlanContext) => PlanResult
+export interface Planner {
+  (observation: FleetObservation, context: PlanContext): PlanResult
+  /** Whether it needs to know if the servers have the same keys. */
+  readonly comparesData?: boolean
+}
 
 /** Told how much longer planning waits, so that the operator sees why it takes so long. */
 export type OnWait = (secondsLeft: number) => void
@@ -60,7 +65,7 @@ export async function makePlan(fleet: Fleet, planner: Planner, onWait: OnWait): 
  */
 export async function tryToPlan(fleet: Fleet, planner: Planner, onWait: OnWait): Promise<Attempt> {
   const {clock} = fleet.deps.collect
-  const observation = await observe(fleet)
+  const observation = await observe(fleet, planner)
   fleet.requireServers(observation)
   fleet.requireReached(observation)
   await checkUnfinished(fleet, observation)
@@ -68,7 +73,7 @@ export async function tryToPlan(fleet: Fleet, planner: Planner, onWait: OnWait):
     planner(seen, {nowMs: seen.finishedAtMs, sha256: fleet.deps.sha256Text})
   const first = {observation, result: plan(observation)}
   const tryAgain = async (): Promise<Attempt> => {
-    const again = await observe(fleet)
+    const again = await observe(fleet, planner)
     return {observation: again, result: plan(again)}
   }
   const settled = await waitForElection(first, tryAgain, clock, onWait)
@@ -118,8 +123,9 @@ const needsLogComparison = (result: PlanResult): boolean =>
 const assumesNoLeader = (result: PlanResult): boolean =>
   result.kind === 'plan' && leaderlessMethods.has(result.plan.method)
 
-async function observe(fleet: Fleet): Promise<FleetObservation> {
-  return (await fleet.observe()).observation
+async function observe(fleet: Fleet, {comparesData}: Planner): Promise<FleetObservation> {
+  const collected = await fleet.observe()
+  return comparesData === true ? compareData(fleet, collected) : collected.observation
 }
 
 const isAnyRunning = (observation: FleetObservation): boolean =>

@@ -14,7 +14,8 @@ import {isStartSafe, onHost, startCommands, stopCommands} from '../commands.js'
 import {evidenceOf, logLineEvidence, readingEvidence} from '../evidence.js'
 import type {Problem, ProblemFix, Rule} from '../rule.js'
 import {listServers} from '../text.js'
-import {exportCommand} from '../../plan/keep-side.js'
+import {exportCommand, keepQuorumHint} from '../../plan/keep-side.js'
+import {findQuorumSide} from '../../cluster/quorum-side.js'
 import {mayBeOutvoted} from '../../cluster/empty-voters.js'
 
 /** A follower may be this many entries behind. On a busy cluster, a few hundred are normal. */
@@ -161,6 +162,13 @@ function chooseLineage(lineages: readonly Lineage<{readonly state: ServerState}>
   }
 }
 
+function keepQuorumFixes(cluster: ClusterState): readonly ProblemFix[] {
+  const found = findQuorumSide(cluster)
+  if (found === undefined) return []
+  const {why, run} = keepQuorumHint(found)
+  return [{risk: 'acknowledged-writes', title: `${why}.`, detail: '', commands: [{run}]}]
+}
+
 const unrelatedLogs: Rule<'UNRELATED_LOGS'> = {
   code: 'UNRELATED_LOGS',
   means:
@@ -169,8 +177,12 @@ const unrelatedLogs: Rule<'UNRELATED_LOGS'> = {
   check: cluster => {
     const strangers = unrelatedToLeader(cluster)
     const apart = serversOfOtherCluster(cluster.servers, cluster.leader)
+    const found = findQuorumSide(cluster)
+    const onSides = found === undefined ? [] : [...found.side.servers, ...found.others]
     if (strangers.length + apart.length > 0)
       return [...new Set([...apart, ...strangers])].map(server => {
+        if (onSides.includes(server))
+          return {...renewUnderLeader(cluster, server), fixes: keepQuorumFixes(cluster)}
         if (!apart.includes(server)) return renewUnderLeader(cluster, server)
         const relation = cluster.leader.server && relateLogs(cluster.leader.server, server)
         return relation?.kind === 'apart' || relation?.kind === 'diverged'
@@ -218,7 +230,11 @@ const dataDiffers: Rule<'DATA_DIFFERS'> = {
   means:
     'Servers agree on leader, peer set and index, but have different data. This does not go away by itself.',
   severity: 'fatal',
-  check({fleet: {contents}, servers}) {
+  check(cluster) {
+    const {
+      fleet: {contents},
+      servers,
+    } = cluster
     if (contents?.divergent === undefined) return []
     const {sides, keys, examples} = contents.divergent
     const readingOf = (host: string) => servers.find(server => server.host === host)?.observed.api.contents
@@ -250,6 +266,7 @@ const dataDiffers: Rule<'DATA_DIFFERS'> = {
               'Export the keys that only one side has. Then keep one side and let the others rejoin empty.',
             detail: 'Keys that you do not export first are lost.',
           },
+          ...keepQuorumFixes(cluster),
         ],
       },
     ]
