@@ -94,6 +94,18 @@ export function planKeepQuorum(request: PlanRequest, found: QuorumSide): PlanRes
   )
 }
 
+/** Once its leader is stable, a new server gets its vote, unless its settings forbid that. */
+function withPromotions({servers}: Configuration, running: readonly PlannerServer[]): Configuration {
+  const promoted = running.filter(
+    ({observed: {config}}) => config.kind === 'read' && config.value.nonVoter !== true,
+  )
+  return {
+    servers: servers.map(server =>
+      promoted.some(({peer}) => peer?.id === server.id) ? {...server, suffrage: 'voter'} : server,
+    ),
+  }
+}
+
 type LostSide = Pick<Side, 'leader' | 'servers'>
 
 function planToKeep(
@@ -133,9 +145,10 @@ function planToKeep(
     host: planHost(scoped, server, 'excluded', {rejoins: true}),
   }))
   const names = listNames(others.map(({host}) => host))
+  const staying = withPromotions(side.peerSet, keptServers)
   const after: Configuration = {
     servers: [
-      ...side.peerSet.servers,
+      ...staying.servers,
       ...others.flatMap(({id, address}) =>
         id === undefined || address === undefined || side.peerSet.servers.some(peer => peer.id === id)
           ? []
@@ -159,7 +172,7 @@ function planToKeep(
     risks: [{code: 'DIVERGED_LOGS', text: lost, mustAccept: true}],
     checks: [`the servers that stay are a quorum of their peer set: ${namesOf(side.servers)}`],
     phases: id =>
-      keepSidePhases({plan: id, survivors: kept, excluded: rejoining, configuration: side.peerSet}, context),
+      keepSidePhases({plan: id, survivors: kept, excluded: rejoining, configuration: staying}, context),
   })
   return {kind: 'plan', plan, saferOptions: lostSides.map(exportOption)}
 }

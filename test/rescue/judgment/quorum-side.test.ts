@@ -1,7 +1,7 @@
 import t from 'tap'
 import {logIndex} from '../../../src/common/ids.js'
 import {planPeersFix} from '../../../src/rescue/plan/peers-fix.js'
-import {end, fleet, peerSet, storeOf} from '../../helpers/fleet.js'
+import {end, fleet, nonvoter, peerSet, storeOf} from '../../helpers/fleet.js'
 import {context, intent, outline, plan, planned, refusedWith, survivors} from '../plan/planning.js'
 import {adviceText} from './advice.js'
 
@@ -64,4 +64,13 @@ t.test('a leader with other data joins again only after the quorum has elected i
   }
   t.match(outline(planned(keep([['b', 'c'], ['a']]))).slice(4), ['fence a:fence', 'verify :await', /^rejoin/])
   t.not(keep([['a'], ['b'], ['c']]).kind, 'plan', 'no side is a quorum')
+})
+
+t.test('the plan expects that a new server of the kept side gets its vote', async t => {
+  const kept = survivors(['a', 'c'], [], {leader: 'a', configuration: peerSet(['a', nonvoter('c')], 5)})
+  const {after} = planned(plan([...kept, ...survivors(['b'], ['b'], {leader: 'b'})], {lineage: 'a'}))
+  t.same(
+    after.servers.map(({suffrage}) => suffrage),
+    ['voter', 'voter', 'voter'],
+  )
 })
